@@ -7,6 +7,7 @@ using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Broker.Replicas;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
 
 namespace StreamHouse.Broker;
@@ -60,6 +61,12 @@ public sealed record BrokerPorts(
     /// topics. Null in a fleet. If it is set, topics are quorum topics by default.
     /// </summary>
     public Func<(int Nodes, int Copies, string? Older)>? ClusterSize { get; init; }
+
+    /// <summary>The nodes of a Raft cluster, for the checks of health. Null in a fleet.</summary>
+    public INodeAdmin? Nodes { get; init; }
+
+    /// <summary>Returns how long this node's present write to the log of the metadata has taken so far. Null in a fleet.</summary>
+    public Func<TimeSpan>? MetadataWriteDuration { get; init; }
 
     /// <summary>Exports the metadata. Without it the engine has neither checkpoints nor branches.</summary>
     public ITableExports? Exports { get; init; }

@@ -4,7 +4,7 @@ using StreamHouse.Rpc.V1;
 namespace StreamHouse.Client;
 
 /// <summary>
-/// Lists, removes and replaces the nodes of a Raft cluster. Servers of other modes refuse all calls with
+/// Lists, removes and replaces the nodes of a Raft cluster. Servers of other modes refuse most calls with
 /// <see cref="StreamHouseErrorCode.InvalidRequest"/>. Calls retry until <see cref="StreamHouseClientOptions.CallTimeout"/> has passed.
 /// </summary>
 public sealed class NodeAdmin
@@ -16,6 +16,17 @@ public sealed class NodeAdmin
     /// <summary>Lists the nodes. While the cluster has no leader, it returns what the responding server has last heard.</summary>
     public async Task<NodesInfo> ListAsync(CancellationToken ct = default) =>
         NodeConversions.ToNodes(await _caller.CallAsync(ClusterService.ListNodes, new ListNodesRequest(), isRepeatable: true, ct));
+
+    /// <summary>Says whether a node may stop, or be wiped, now. It counts voters, replicas and copies. A fleet answers for its agents.</summary>
+    /// <exception cref="StreamHouseException">The name is unknown, or the server runs alone.</exception>
+    public async Task<NodeCheck> CheckAsync(string name, CancellationToken ct = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        return (await SendCheckAsync(name, ct))[0];
+    }
+
+    /// <summary>Like <see cref="CheckAsync"/>, for each node by itself.</summary>
+    public Task<IReadOnlyList<NodeCheck>> CheckEachAsync(CancellationToken ct = default) => SendCheckAsync("", ct);
 
     /// <summary>Keeps a node in the cluster, so it ends a leave. A new node needs no call, because it joins when it starts.</summary>
     /// <exception cref="StreamHouseException">No such node has started, or the cluster has no leader.</exception>
@@ -50,6 +61,9 @@ public sealed class NodeAdmin
     /// <summary>Like <see cref="ListAsync"/>, but without retries.</summary>
     internal async Task<NodesInfo> ListOnceAsync(CancellationToken ct) =>
         NodeConversions.ToNodes(await _caller.CallOnceAsync(ClusterService.ListNodes, new ListNodesRequest(), ct));
+
+    private async Task<IReadOnlyList<NodeCheck>> SendCheckAsync(string name, CancellationToken ct) =>
+        NodeConversions.ToChecks(await _caller.CallAsync(ClusterService.CheckNodes, new CheckNodesRequest { Name = name }, isRepeatable: true, ct));
 
     private Task<LeaveNodeResponse> SendLeaveAsync(string name, string successor, bool force, CancellationToken ct)
     {

@@ -72,7 +72,14 @@ public sealed record PartitionReplica(
 /// <param name="Replicas">The wanted replicas, the preferred leader first. Those that a move removes come last.</param>
 public sealed record ReplicatedPartition(
     TopicPartition Partition, ReplicationState State, MigrationStep Step, string? Leader, bool IsUnderReplicated,
-    IReadOnlyList<PartitionReplica> Replicas);
+    IReadOnlyList<PartitionReplica> Replicas)
+{
+    /// <summary>The agents that a rollback would return to. Empty if there is no move to undo.</summary>
+    public IReadOnlyList<string> FormerAgents { get; init; } = [];
+
+    /// <summary>The number of wanted replicas.</summary>
+    public int Factor => Replicas.Count(r => !r.IsRemoving);
+}
 
 /// <summary>The election of a partition's first replica.</summary>
 /// <param name="Partition">The partition.</param>

@@ -50,6 +50,7 @@ namespace StreamHouse.FrontEnds.Http;
 [JsonSerializable(typeof(MemberList))]
 [JsonSerializable(typeof(MovePartition))]
 [JsonSerializable(typeof(NodeList))]
+[JsonSerializable(typeof(NodeCheck))]
 [JsonSerializable(typeof(ObjectMap))]
 [JsonSerializable(typeof(PartitionList))]
 [JsonSerializable(typeof(PreviewReset))]

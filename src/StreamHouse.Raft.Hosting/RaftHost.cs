@@ -60,6 +60,9 @@ public sealed class RaftHost : IAsyncDisposable
     /// <summary>The number of groups that do not sleep.</summary>
     public int AwakeGroups => _groups.AwakeCount;
 
+    /// <summary>How long the present write to the log has taken so far. Zero between writes.</summary>
+    internal TimeSpan WriteDuration => _writer.WriteDuration;
+
     internal NodeId Node => _options.Node;
 
     /// <summary>The application of a managed host adds and removes its replicas here.</summary>

@@ -57,6 +57,11 @@ internal sealed record ClusterState(ClusterView View, ImmutableDictionary<TopicP
             states.GetValueOrDefault(AssignmentState.Moving))
         {
             UnderReplicated = View.Leases.Count(l => l.Replicas is { } replicas && ReplicaViews.Describe(View, l, replicas).IsUnderReplicated),
+            FragileTopics = View.Holders.Count(h => h.State == HolderState.Active) < 3 ? [] :
+            [
+                .. View.Leases.Where(l => l.Replicas is { Wanted.Count: < 3 }).Select(l => View.Topics[l.Partition.Topic].Name)
+                    .Distinct().Order(StringComparer.Ordinal),
+            ],
         };
     }
 

@@ -59,7 +59,11 @@ internal static class ReplicaViews
                 IsRemoving = !isWanted,
             });
         }
-        return new PartitionReplicas(described, replicas.Step);
+        return new PartitionReplicas(described, replicas.Step)
+        {
+            IsFilling = moves && replicas.WasFilled(),
+            FormerAgents = replicas.Previous.Count == 0 || replicas.WasFilled() ? [] : [.. replicas.Previous.Select(id => view.FindHolder(id)?.AgentId ?? "?")],
+        };
     }
 
     public static string ExplainOffline(PartitionReplicas? partition)

@@ -7,6 +7,7 @@ using StreamHouse.Broker.Leases;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Remote;
+using StreamHouse.Broker.Replicas;
 using StreamHouse.Broker.Requests;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Broker.Topics;
@@ -60,6 +61,7 @@ internal sealed class FleetParts
                 () => follower.View.Find(core.Leadership.Incarnation))
             {
                 Guard = guard,
+                CatchUp = me.Capacity == 0 ? null : new CatchUp(me.AgentId, () => follower.View),
             },
         };
     }

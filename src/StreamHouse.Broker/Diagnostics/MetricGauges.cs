@@ -48,6 +48,8 @@ internal static class MetricGauges
         ObservedMetric.ConsumerLag => ("streamhouse.consumer.lag", null, "Records after a group's committed offset, by group, topic and partition."),
         ObservedMetric.ConsumerOffset => ("streamhouse.consumer.offset", null, "Committed offset, by group, topic and partition."),
         ObservedMetric.OmittedSeries => ("streamhouse.metrics.omitted_series", null, "Series that are left out because of Metrics:SeriesMax."),
+        ObservedMetric.Clock => ("streamhouse.clock", "s", "The server's wall clock, in seconds since 1970."),
+        ObservedMetric.DiskWait => ("streamhouse.disk.wait", "s", "How long the oldest unfinished write to a log in the data folder has taken."),
         ObservedMetric.TailAge => ("streamhouse.tail.age", "s", "Time since the arrival of the oldest record that is not in objects yet."),
         ObservedMetric.DiskFree => ("streamhouse.disk.free", "By", "Free space on the disk of the data folder."),
         ObservedMetric.DiskSize => ("streamhouse.disk.size", "By", "Size of the disk of the data folder."),

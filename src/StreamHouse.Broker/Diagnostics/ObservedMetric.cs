@@ -48,6 +48,12 @@ public enum ObservedMetric
     /// <summary>Time since the arrival of the oldest record that is not in objects yet.</summary>
     TailAge,
 
+    /// <summary>The wall clock.</summary>
+    Clock,
+
+    /// <summary>How long the oldest unfinished write to a log on the own disk has taken.</summary>
+    DiskWait,
+
     /// <summary>Free space on the disk of the data folder.</summary>
     DiskFree,
 

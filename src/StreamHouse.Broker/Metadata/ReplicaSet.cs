@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Metadata;
 
@@ -45,6 +46,7 @@ public sealed record ReplicaSet(IReadOnlyList<ReplicaKey> Founders, IReadOnlyLis
     /// <summary>Creates the replicas of a new group.</summary>
     internal static ReplicaSet Found(IReadOnlyList<int> holders)
     {
+        Invariant.Check(holders.Count > 0 && holders.Distinct().Count() == holders.Count, "A group is founded by distinct holders.");
         ReplicaKey[] founders = [.. holders.Select((holder, i) => new ReplicaKey(holder, i + 1))];
         return new(founders, founders) { Preferred = holders[0], LastNumber = founders.Length, SettledNumber = founders.Length };
     }
@@ -59,10 +61,14 @@ public sealed record ReplicaSet(IReadOnlyList<ReplicaKey> Founders, IReadOnlyLis
 
     internal bool IsSettled() => Step == MoveStep.None && Leaving.Count == 0 && SettledNumber == LastNumber && SalvagedGroup is null;
 
+    /// <summary>Whether the present or the last move is the cluster's own rise to the default factor. An operator's move ends that default.</summary>
+    internal bool WasFilled() => HasDefaultFactor && Previous.Count > 0 && Previous.Count < Wanted.Count;
+
     /// <summary>Starts a move, or gives the present one another target. Another order of the same holders needs no move.</summary>
     /// <param name="epoch">The lease epoch. New numbers exceed it, because a restore raises epochs past all that were in use.</param>
     internal ReplicaSet MoveTo(IReadOnlyList<int> holders, long epoch)
     {
+        Invariant.Check(holders.Count > 0 && holders.Distinct().Count() == holders.Count, "A move leads to distinct holders.");
         int number = (int)Math.Max(LastNumber, epoch);
         ReplicaKey[] wanted = [.. holders.Select(holder => Find(holder) ?? new ReplicaKey(holder, ++number))];
         return wanted.ToHashSet().SetEquals(Wanted) ? this with { Wanted = wanted } : this with

@@ -1,8 +1,10 @@
+using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Reading;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Insight;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 
@@ -15,6 +17,8 @@ internal sealed class LagSampler(
     /// <summary>The most offsets that the sampler reads in an interval, on average. With more, it skips intervals.</summary>
     private const int OffsetsPerInterval = 5000;
 
+    private volatile List<MeasuredLag> _measured = [];
+    private Dictionary<TopicPartition, PartitionStatus> _logs = [];
     private int _skips;
 
     public LagHistory History { get; } = new(options.SeriesMax);
@@ -32,8 +36,20 @@ internal sealed class LagSampler(
 
         // A unified server also finds the groups of other agent groups. They have a prefix, and no client of it can name them.
         List<CommittedOffset> offsets = [.. all.Where(o => o.Offset >= 0 && !GroupName.HasPrefix(o.Group) && catalog.Contains(o.Partition))];
-        Dictionary<TopicPartition, PartitionStatus> logs =
-            (await marks.ReadAsync([.. offsets.Select(o => o.Partition).Distinct().Select(led.Describe)], ct)).ToDictionary(p => p.Partition);
-        History.Add(clock.GetUtcNow(), offsets.ConvertAll(o => new MeasuredLag(o.Group, o.Partition, logs[o.Partition].CountFrom(o.Offset))));
+        _logs = (await marks.ReadAsync([.. offsets.Select(o => o.Partition).Distinct().Select(led.Describe)], ct))
+            .ToDictionary(p => p.Partition, KeepEnd);
+        _measured = offsets.ConvertAll(o => new MeasuredLag(o.Group, o.Partition, _logs[o.Partition].CountFrom(o.Offset)));
+        History.Add(clock.GetUtcNow(), _measured);
     }
+
+    /// <summary>Adds the last known lag in partitions without a leader to that in the led ones. Only the view's first server does so.</summary>
+    public IReadOnlyList<LaggingGroup>? AddLeaderless(IReadOnlyList<LaggingGroup>? groups, ClusterView? view, Guid me) =>
+        groups is null || view is not { Nodes: [var first, ..] } || first.Incarnation != me ? groups : LaggingGroup.Rank(
+            groups.Concat(_measured.Where(m => view.LeaderOf(m.Partition).Node is null).Select(m => new LaggingGroup(m.Group, m.Lag))),
+            options.SeriesMax);
+
+    // Only a leader knows the end of a tail. The records are still there while it is away.
+    private PartitionStatus KeepEnd(PartitionStatus log) => log.LacksTail && _logs.TryGetValue(log.Partition, out var before)
+        ? log with { HighWatermark = Math.Max(log.HighWatermark, before.HighWatermark) }
+        : log;
 }

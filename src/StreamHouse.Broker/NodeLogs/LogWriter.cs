@@ -32,6 +32,7 @@ internal sealed class LogWriter : IAsyncDisposable
     private bool _hasUrgentHints;
     private bool _closing;
     private long _frames;
+    private long _writeBegan = long.MinValue;
     private Exception? _failure;
     private TaskCompletionSource? _quiet;
 
@@ -71,6 +72,9 @@ internal sealed class LogWriter : IAsyncDisposable
 
     /// <summary>The log accepts no more batches.</summary>
     public bool IsClosed => IsClosing || Volatile.Read(ref _failure) is not null;
+
+    /// <summary>How long the present write has taken so far. Zero between writes.</summary>
+    public TimeSpan WriteDuration => Volatile.Read(ref _writeBegan) is var began and not long.MinValue ? _clock.GetElapsedTime(began) : TimeSpan.Zero;
 
     /// <summary>Number of batches waiting to be written.</summary>
     public int Queued
@@ -337,7 +341,15 @@ internal sealed class LogWriter : IAsyncDisposable
             offset % LogLayout.BlockBytes == 0 && file.Header.Start + offset >= _durable, "A write never touches a block with synced data.", Latch);
         Interlocked.Increment(ref _frames);
         long started = _clock.GetTimestamp();
-        await file.File.WriteDurablyAsync(offset, frame, CancellationToken.None);
+        Volatile.Write(ref _writeBegan, started);
+        try
+        {
+            await file.File.WriteDurablyAsync(offset, frame, CancellationToken.None);
+        }
+        finally
+        {
+            Volatile.Write(ref _writeBegan, long.MinValue);
+        }
         _durable = file.Header.Start + offset + frame.Length;
         _store.NoteSynced(_durable);
         TimeSpan duration = _clock.GetElapsedTime(started);

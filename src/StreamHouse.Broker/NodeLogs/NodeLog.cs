@@ -67,6 +67,9 @@ public sealed class NodeLog : IAsyncDisposable
     /// <summary>Number of batches that wait for the writer.</summary>
     public int QueuedBatches => _writer.Queued;
 
+    /// <summary>How long the present write has taken so far. Zero between writes.</summary>
+    public TimeSpan WriteDuration => _writer.WriteDuration;
+
     /// <summary>The space, in bytes, of the batches that are admitted but not yet in a frame.</summary>
     internal long PromisedBytes => _space.Promised;
 

@@ -2,6 +2,7 @@ using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Replicas;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
 
 namespace StreamHouse.Broker.Quorums;
@@ -69,6 +70,8 @@ internal sealed class MembershipSteps(LocalReplica replica, ReplicaKey me, Write
 
     private Task<bool> ChangeAsync(ReplicaKey[] voters, ReplicaKey[] learners)
     {
+        Invariant.Check(voters.Length > 0, "A group always keeps a voter.", services.Loops.Latch);
+        Invariant.Check(!voters.Intersect(learners).Any(), "No replica is both a voter and a learner.", services.Loops.Latch);
         (_proofIndex, _throttledSince) = (null, null);
         return replica.Raft.ChangeMembersAsync(voters, learners, log.Term);
     }

@@ -3,6 +3,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Replicas;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Quorums;
 
@@ -45,6 +46,8 @@ internal sealed record RecoveryPlan(Refounding Refounding, PartitionRecovery Rep
             HasDefaultFactor = row.Replicas.HasDefaultFactor,
         };
         long end = best?.EndOffset ?? row.EndOffset;
+        Invariant.Check(holders[0] == founder, "The founder of a recovered group is its first replica.");
+        Invariant.Check(holders.Count <= before.Count, "A recovery never raises a replication factor.");
         long[] producers = [.. row.OpenTransactions.Select(open => open.ProducerId).Union(best?.Producers ?? [])];
         string[] missing =
             [.. before.Concat(row.Replicas.Leaving.Select(key => key.Holder)).Except(answered).Select(NameOf).OfType<string>().Distinct()];

@@ -5,6 +5,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Replicas;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Quorums;
@@ -57,7 +58,7 @@ internal sealed class ReplicaAdmin(
 
     public async Task RollBackAsync(TopicPartition partition, CancellationToken ct) => ThrowFirst(await ChangeAsync(
         [partition],
-        (view, row, _) => row.Replicas is { Step: MoveStep.None, Previous: [_, ..] previous }
+        (view, row, _) => row.Replicas is { Step: MoveStep.None, Previous: [_, ..] previous } && !row.Replicas.WasFilled()
             ? Move(view, row, new ReplicaMove(partition, [.. previous.Select(holder => NodeOf(view, holder))]))
             : Move(view, row, new ReplicaMove(partition, Nodes: null)),
         ct));
@@ -170,7 +171,11 @@ internal sealed class ReplicaAdmin(
         ReplicaSet present = row.Replicas!;
         if (move.Nodes is null)
         {
-            return present.Step == MoveStep.None
+            return present.WasFilled()
+                ? throw new BrokerException(
+                    BrokerErrorCode.NoMoveInProgress,
+                    "The partition has no move to cancel or undo. The cluster has only raised it to the default replication factor.")
+                : present.Step == MoveStep.None
                 ? throw new BrokerException(BrokerErrorCode.NoMoveInProgress, "The partition has no move to cancel or undo. A new order is no move.")
                 : present.Cancel(row.Epoch);
         }
@@ -212,6 +217,7 @@ internal sealed class ReplicaAdmin(
                 break;
             }
             IReadOnlyList<bool> stored = await StorageFaults.TranslateAsync(() => store.ChangeReplicasAsync(changes, ct));
+            Invariant.Check(stored.Count == changes.Count, "The store answers each change of replicas.");
             open = [.. open.Where(i => refusals[i] is null).Where((_, position) => !stored[position])];
             await announce();
             view = await ReadAsync();

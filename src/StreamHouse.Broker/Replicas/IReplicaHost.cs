@@ -15,6 +15,9 @@ public interface IReplicaHost
     /// <summary>False while the disk has no space to spare for further batches. Reads memory only.</summary>
     bool HasSpace { get; }
 
+    /// <summary>How long the present write to the log has taken so far. Zero between writes.</summary>
+    TimeSpan WriteDuration => TimeSpan.Zero;
+
     /// <summary>Whether this server could lead partitions now. Its heartbeats tell the peers. False at first.</summary>
     bool CanServe { get; set; }
 

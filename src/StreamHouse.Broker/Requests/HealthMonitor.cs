@@ -4,6 +4,7 @@ using StreamHouse.Broker.Health;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Remote;
+using StreamHouse.Broker.Replicas;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Broker.Witnesses;
 using StreamHouse.Contracts;
@@ -30,6 +31,9 @@ internal sealed class HealthMonitor(
     /// <summary>If the checks take this long, the other servers are asked meanwhile. A store that hangs leaves no time afterwards.</summary>
     private static readonly TimeSpan AskOthersAfter = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>A write to a log on the own disk hangs if it takes longer.</summary>
+    private static readonly TimeSpan WriteMax = TimeSpan.FromSeconds(5);
+
     private volatile bool _hasReachedAgents;
 
     /// <summary>Compares this process with the others of its fleet. Null for a unified server.</summary>
@@ -38,8 +42,33 @@ internal sealed class HealthMonitor(
     /// <summary>The log of the local topics. Null in a fleet, which has none.</summary>
     public NodeLog? NodeLog { get; init; }
 
+    /// <summary>Null for a server that is no node of a Raft cluster.</summary>
+    public CatchUp? CatchUp { get; init; }
+
+    /// <summary>How long the oldest unfinished write to a log on the own disk has taken so far.</summary>
+    public TimeSpan WriteDuration => new[] { NodeLog?.WriteDuration, ports.Replicas?.WriteDuration, ports.MetadataWriteDuration?.Invoke() }.Max() ?? default;
+
     /// <summary>Checks both stores at the same time. A store without a response when <paramref name="ct"/> is cancelled counts as failing.</summary>
     public async Task<HealthReport> CheckAsync(CancellationToken ct)
+    {
+        HealthReport report = await CompareAsync(ct);
+        if (ports.Nodes?.Current is not { } nodes)
+        {
+            return report;
+        }
+
+        // All nodes miss the same objects. So they keep their clients, and serve the other records.
+        if (nodes.LostObjects > 0)
+        {
+            HealthCheck lost = new(HealthCheck.Copies, $"{nodes.LostObjects} objects have no sound copy. See 'streamctl node list'.", null);
+            report = report with { State = report.State == HealthState.Ready ? HealthState.Degraded : report.State, Checks = [.. report.Checks, lost] };
+        }
+        return CatchUp?.Explain(nodes) is { } backlog
+            ? report with { IsCatchingUp = true, Checks = [.. report.Checks, new(HealthCheck.CatchUp, backlog, null)] }
+            : report;
+    }
+
+    private async Task<HealthReport> CompareAsync(CancellationToken ct)
     {
         Task<HealthReport> own = CheckOwnAsync(ct);
         if (Guard is null)
@@ -72,7 +101,7 @@ internal sealed class HealthMonitor(
         Abilities.All,
         static (left, failing) => left & ~(failing.Name switch
         {
-            MetadataCheck => Abilities.Metadata,
+            MetadataCheck or HealthCheck.Disk => Abilities.Metadata,
             ObjectsCheck => Abilities.Objects,
             HealthCheck.Agents => Abilities.Agents,
             _ => Abilities.None,
@@ -99,6 +128,10 @@ internal sealed class HealthMonitor(
             Explain(health.Metadata.Describe(MetadataCheck), Guard is { LacksMetadata: true }),
             Explain(health.Objects.Describe(ObjectsCheck), Guard is { LacksObjects: true }),
         ];
+        if (WriteDuration is var waited && waited > WriteMax)
+        {
+            return new HealthReport(HealthState.Unavailable, [.. checks, new(HealthCheck.Disk, "A write to a log hangs. Check the disk.", waited)]);
+        }
         if (agentFault is null)
         {
             return new HealthReport(StateOf(checks[0], checks[1]), checks);

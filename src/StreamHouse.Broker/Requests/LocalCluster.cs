@@ -1,5 +1,7 @@
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Leases;
+using StreamHouse.Broker.Replicas;
+using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 
 namespace StreamHouse.Broker.Requests;
@@ -24,6 +26,24 @@ internal sealed class LocalCluster(ClusterFollower? follower, ClusterMember? mem
     // Without the metadata, other processes keep the view up to date.
     public async Task<IClusterView?> ReadAsync(bool isFresh = false) =>
         member is null or { Guard.LacksMetadata: true } ? View : await member.ReadAsync(isFresh);
+
+    public async Task<IReadOnlyList<NodeVerdict>> CheckNodesAsync(INodeAdmin? nodes, string? name, CancellationToken ct)
+    {
+        if (nodes is null && follower is null)
+        {
+            throw new BrokerException(BrokerErrorCode.InvalidRequest, "This server runs alone. Only a cluster or a fleet has nodes to check.");
+        }
+        NodesReport? report = nodes is null ? null : await nodes.ProbeAsync(ct);
+
+        // An old view could call a stopped replica in sync. So this read fails without the metadata.
+        if (follower is not null && report is not { Leader: null })
+        {
+            await StorageFaults.TranslateAsync(follower.ReadAsync).WaitAsync(ct);
+        }
+        return new StopCheck(report, follower?.View ?? ClusterView.Unknown).Judge(name);
+    }
+
+    public string? ExplainLeave(string name) => follower is null ? null : new StopCheck(nodes: null, follower.View).ExplainLeave(name);
 
     public Task ChangeSettingsAsync(
         IEnumerable<KeyValuePair<string, string?>> changes, CancellationToken ct) => StorageFaults.TranslateAsync(async () =>

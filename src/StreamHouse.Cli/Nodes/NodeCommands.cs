@@ -9,9 +9,10 @@ namespace StreamHouse.Cli.Nodes;
 internal static class NodeCommands
 {
     public static Command Build(GlobalOptions globals, Terminal terminal) =>
-        new HelpfulCommand("node", "Lists, adds, removes and replaces the nodes of a Raft cluster")
+        new HelpfulCommand("node", "Lists, checks, adds, removes and replaces the nodes of a Raft cluster")
         {
             List(globals, terminal),
+            CheckCommand.Build(globals, terminal),
             Join(globals),
             Leave(globals),
             Replace(globals),

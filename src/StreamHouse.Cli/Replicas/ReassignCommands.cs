@@ -25,34 +25,43 @@ internal static class ReassignCommands
             to, cancel,
         };
         command.Check(parse => parse.GetValue(to) is null != parse.GetValue(cancel), "Give either --to AGENT,... or --cancel.");
-        return Complete(command, globals, terminal, async (parse, replicas, partition, ct) =>
+        return Complete(command, globals, terminal, AgentsOf, async (parse, replicas, partition, ct) =>
         {
-            string[]? agents = parse.GetValue(to)?.Split(',', StringSplitOptions.TrimEntries);
+            string[]? agents = AgentsOf(parse);
             await (agents is null ? replicas.CancelMoveAsync(partition, ct) : replicas.MoveAsync(partition, agents, ct));
             return agents;
         });
+
+        string[]? AgentsOf(ParseResult parse) => parse.GetValue(to)?.Split(',', StringSplitOptions.TrimEntries);
     }
 
     public static Command RollBack(GlobalOptions globals, Terminal terminal) => Complete(
         new("rollback", "Returns a quorum partition to the replicas that it had before its last move", "streamctl partition rollback orders/3"),
-        globals, terminal, async (_, replicas, partition, ct) =>
+        globals, terminal, static _ => null, async (_, replicas, partition, ct) =>
         {
             await replicas.RollBackAsync(partition, ct);
             return null;
         });
 
-    private static HelpfulCommand Complete(HelpfulCommand command, GlobalOptions globals, Terminal terminal, Change change)
+    // Without named agents, the partition returns to its former ones.
+    private static HelpfulCommand Complete(
+        HelpfulCommand command, GlobalOptions globals, Terminal terminal, Func<ParseResult, string[]?> named, Change change)
     {
+        Confirmation confirmation = new(terminal) { Yes = { Description = "Do not ask before the replication factor falls" } };
         Argument<string?> name = PartitionText.Argument();
         Option<bool> noWait = new("--no-wait") { Description = "Return when the move has begun. Default: wait for its end, or for --timeout" };
         Option<OutputFormat> output = Output.Option();
         command.Add(name);
         command.Add(noWait);
+        command.Add(confirmation.Yes);
         command.Add(output);
         command.SetAction(async (parse, ct) =>
         {
             TopicPartition partition = PartitionText.Parse(parse.GetValue(name)!)!.Value;
             await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
+            ReplicatedPartition before = await client.Replicas.DescribeAsync(partition, ct);
+            IReadOnlyList<string> next = named(parse) ?? before.FormerAgents;
+            await confirmation.AskAsync(parse, FactorText.OfFall($"{partition}", before.Factor, next.Count, next), ct);
             string[]? target = await change(parse, client.Replicas, partition, ct);
             ReplicatedPartition now = await (parse.GetValue(noWait)
                 ? client.Replicas.DescribeAsync(partition, ct)

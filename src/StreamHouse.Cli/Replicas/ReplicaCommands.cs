@@ -1,6 +1,7 @@
 using System.CommandLine;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Cli.Replicas;
 
@@ -34,6 +35,10 @@ internal static class ReplicaCommands
             };
             await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
             ReplicaOutput.WritePartitions(terminal, parse.GetValue(output), await client.Replicas.ListAsync(query, ct).ToListAsync(ct));
+            if (parse.GetValue(lacking))
+            {
+                await WarnOfNodesAsync(client, terminal, ct);
+            }
             return ExitCode.Success;
         });
         return command;
@@ -57,5 +62,28 @@ internal static class ReplicaCommands
             return elections.All(election => election.Error is null) ? ExitCode.Success : ExitCode.Failure;
         });
         return command;
+    }
+
+    // Replicas hold only the tails. An empty list must not look like a permission to stop a node while votes or copies are missing.
+    private static async Task WarnOfNodesAsync(StreamHouseClient client, Terminal terminal, CancellationToken ct)
+    {
+        try
+        {
+            foreach (NodeCheck node in await client.Nodes.CheckEachAsync(ct))
+            {
+                foreach (NodeCheckObstacle obstacle in node.Obstacles.Where(o => o.BlocksStop && o.Kind != "replicas"))
+                {
+                    terminal.Error.WriteLine(ForeignText.Printable($"{node.Name} must not stop now. {obstacle.Detail}"));
+                }
+            }
+        }
+        catch (StreamHouseException e)
+        {
+            // A server that runs alone refuses the check.
+            if (e.Code != StreamHouseErrorCode.InvalidRequest)
+            {
+                terminal.Error.WriteLine(ForeignText.Printable($"The votes and the copies of objects were not checked: {e.Message}"));
+            }
+        }
     }
 }

@@ -94,6 +94,12 @@ internal static class ReplicaOutput
         json.WriteString("step", NameOf(partition.Step));
         json.WriteString("leader", partition.Leader);
         json.WriteBoolean("underReplicated", partition.IsUnderReplicated);
+        json.WriteStartArray("formerAgents");
+        foreach (string agent in partition.FormerAgents)
+        {
+            json.WriteStringValue(agent);
+        }
+        json.WriteEndArray();
         json.WritePropertyName("replicas");
         WriteArray(json, partition.Replicas, replica =>
         {

@@ -44,7 +44,10 @@ internal static class ClusterConversions
     private static ReplicatedPartition ToReplicated(ReplicaSet set) => new(
         ToPartition(set.Partition), Enum.IsDefined(set.State) ? (ReplicationState)set.State : ReplicationState.Unknown,
         Enum.IsDefined(set.Step) ? (MigrationStep)set.Step : MigrationStep.Waiting, NullIfEmpty(set.Leader), set.UnderReplicated,
-        [.. set.Replicas.Select(ToReplica)]);
+        [.. set.Replicas.Select(ToReplica)])
+    {
+        FormerAgents = set.FormerAgents,
+    };
 
     private static PartitionReplica ToReplica(ReplicaSet.Types.Replica replica) => new(
         replica.Agent, replica.NodeId, replica.Zone, Enum.IsDefined(replica.Role) ? (PartitionRole)replica.Role : PartitionRole.Unknown,

@@ -15,6 +15,12 @@ internal static class NodeConversions
         LostObjects = list.LostObjects,
     };
 
+    public static NodeCheck[] ToChecks(CheckNodesResponse checks) =>
+    [
+        .. checks.Nodes.Select(
+            n => new NodeCheck(n.Name, n.MayStop, n.MayWipe, [.. n.Obstacles.Select(o => new NodeCheckObstacle(o.Kind, o.Detail, o.BlocksStop))])),
+    ];
+
     private static NodeInfo ToNode(RaftNode node) => new(
         node.Id, node.Name, node.Address, Enum.IsDefined(node.State) ? (NodeState)node.State : NodeState.Unknown)
     {

@@ -11,6 +11,9 @@ public sealed record ClusterSummary(long Version, IReadOnlyList<AgentSummary> Ag
 {
     /// <summary>The number of quorum partitions with too few replicas in sync.</summary>
     public int UnderReplicated { get; init; }
+
+    /// <summary>The topics with a partition of fewer than three replicas, by name. Empty if fewer than three servers hold replicas.</summary>
+    public IReadOnlyList<string> FragileTopics { get; init; } = [];
 }
 
 /// <summary>A process and how much it leads.</summary>

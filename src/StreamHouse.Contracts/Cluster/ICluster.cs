@@ -26,6 +26,17 @@ public interface ICluster
     /// <summary>Shows and moves the replicas of quorum partitions. Null for a unified server.</summary>
     IReplicaAdmin? Replicas => null;
 
+    /// <summary>Decides from fresh figures whether a node of a cluster, or an agent with replicas, may stop or be wiped now.</summary>
+    /// <param name="nodes">The nodes of a Raft cluster. Null in a fleet.</param>
+    /// <param name="name">The node. Null judges each node by itself.</param>
+    /// <param name="ct">Ends the wait.</param>
+    /// <exception cref="BrokerException"><see cref="BrokerErrorCode.InvalidRequest"/> for an unknown name, or on a unified server.</exception>
+    Task<IReadOnlyList<NodeVerdict>> CheckNodesAsync(INodeAdmin? nodes, string? name, CancellationToken ct) =>
+        throw new BrokerException(BrokerErrorCode.InvalidRequest, "This server has no nodes to check.");
+
+    /// <summary>Says which replicas a leaving node waits for, and the cure. Null if it has none left. Reads memory only.</summary>
+    string? ExplainLeave(string name) => null;
+
     /// <summary>The settings of the whole cluster.</summary>
     ClusterSettings Settings { get; }
 

@@ -9,6 +9,9 @@ public interface INodeAdmin
     /// <summary>Asks the leader for a report with fresh counts. Without a leader, it returns what this server knows.</summary>
     Task<NodesReport> ListAsync(CancellationToken ct);
 
+    /// <summary>Like <see cref="ListAsync"/>, but a node is live only if it also answers now. The leader notices a stop only after seconds.</summary>
+    Task<NodesReport> ProbeAsync(CancellationToken ct) => ListAsync(ct);
+
     /// <summary>Keeps a node in the cluster, so it ends a leave. A new node needs no call, because it joins when it starts.</summary>
     /// <exception cref="BrokerException">
     /// <see cref="BrokerErrorCode.InvalidRequest"/> if no such node has started, or <see cref="BrokerErrorCode.TimedOut"/> without a leader.

@@ -25,6 +25,9 @@ public sealed record NodesReport(string? Leader, IReadOnlyList<NodeReport> Nodes
 
     /// <summary>The objects with records that have no sound copy on any node.</summary>
     public long LostObjects { get; init; }
+
+    /// <summary>Whether the leader fills in <see cref="NodeReport.ScarceObjects"/> and <see cref="NodeReport.OwedCopies"/>. Older ones do not.</summary>
+    public bool CountsScarcity { get; init; }
 }
 
 /// <summary>One node of a Raft cluster.</summary>
@@ -54,6 +57,15 @@ public sealed record NodeReport(int Id, string Name, string Address, NodeState S
 
     /// <summary>The size of those copies.</summary>
     public long CopyBytes { get; init; }
+
+    /// <summary>Its objects that have too few copies on the other working nodes. Null until the leader has counted the present nodes.</summary>
+    public long? ScarceObjects { get; init; }
+
+    /// <summary>The missing copies that repair brings to it next. Null until the leader has counted the copies of its present process.</summary>
+    public long? OwedCopies { get; init; }
+
+    /// <summary>Whether a write to its log of the metadata hangs.</summary>
+    public bool IsStalled { get; init; }
 
     /// <summary>The free space of its disk. Null if it has not reported.</summary>
     public long? FreeBytes { get; init; }

@@ -93,6 +93,12 @@ public sealed record PartitionReplicas(IReadOnlyList<ReplicaInfo> Replicas, Move
     /// <summary>The number of wanted replicas.</summary>
     public int Factor => Replicas.Count(static r => !r.IsRemoving);
 
-    /// <summary>Whether fewer replicas are in sync than the partition had before its present move.</summary>
-    public bool IsUnderReplicated => Replicas.Count(static r => r.IsInSync) < Replicas.Count(static r => !r.IsAdding);
+    /// <summary>Whether the cluster itself raises the partition to the default factor now.</summary>
+    public bool IsFilling { get; init; }
+
+    /// <summary>The agents that a rollback would return to. Empty if there is no move to undo.</summary>
+    public IReadOnlyList<string> FormerAgents { get; init; } = [];
+
+    /// <summary>Whether fewer replicas are in sync than the partition had before its present move, or than its filling will give it.</summary>
+    public bool IsUnderReplicated => Replicas.Count(static r => r.IsInSync) < (IsFilling ? Factor : Replicas.Count(static r => !r.IsAdding));
 }

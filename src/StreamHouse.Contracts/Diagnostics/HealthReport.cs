@@ -19,8 +19,11 @@ public sealed record HealthReport(HealthState State, IReadOnlyList<HealthCheck> 
     /// <summary>Whether the server is unavailable, but no other one of its fleet could do better. It still serves what it can.</summary>
     public bool IsBestAvailable { get; init; }
 
+    /// <summary>Whether the node has started, and its cluster has not regained the votes, replicas and copies that its absence has cost.</summary>
+    public bool IsCatchingUp { get; init; }
+
     /// <summary>Whether load balancers should send clients to the server.</summary>
-    public bool WantsClients => State != HealthState.Unavailable || IsBestAvailable;
+    public bool WantsClients => !IsCatchingUp && (State != HealthState.Unavailable || IsBestAvailable);
 }
 
 /// <summary>The health of one store.</summary>
@@ -34,4 +37,13 @@ public sealed record HealthCheck(string Name, string? Error, TimeSpan? SinceSucc
 
     /// <summary>Name of the check that fails while an API server is drained. Other servers do not list it.</summary>
     public const string Drain = "drain";
+
+    /// <summary>Name of the check that is listed while a write to a log on the server's own disk hangs.</summary>
+    public const string Disk = "disk";
+
+    /// <summary>Name of the check that is listed while <see cref="HealthReport.IsCatchingUp"/> holds.</summary>
+    public const string CatchUp = "catchUp";
+
+    /// <summary>Name of the check that fails while a Raft cluster has lost objects.</summary>
+    public const string Copies = "copies";
 }

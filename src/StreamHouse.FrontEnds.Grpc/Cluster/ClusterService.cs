@@ -115,7 +115,10 @@ internal sealed class ClusterService(IBroker broker, IHostApplicationLifetime li
     }
 
     public override async Task<ListNodesResponse> ListNodes(ListNodesRequest request, ServerCallContext context) =>
-        NodeMessages.Of(await RaftNodes.Require(nodes).ListAsync(context.CancellationToken));
+        NodeMessages.Of(await RaftNodes.ListAsync(broker, nodes, context.CancellationToken));
+
+    public override async Task<CheckNodesResponse> CheckNodes(CheckNodesRequest request, ServerCallContext context) =>
+        new() { Nodes = { (await broker.Cluster.CheckNodesAsync(nodes, NullIfEmpty(request.Name), context.CancellationToken)).Select(NodeMessages.Of) } };
 
     public override async Task<JoinNodeResponse> JoinNode(JoinNodeRequest request, ServerCallContext context)
     {

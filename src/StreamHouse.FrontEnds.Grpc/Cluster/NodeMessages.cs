@@ -18,6 +18,14 @@ internal static class NodeMessages
         LostObjects = report.LostObjects,
     };
 
+    public static V1.CheckNodesResponse.Types.Verdict Of(NodeVerdict verdict) => new()
+    {
+        Name = verdict.Name,
+        MayStop = verdict.MayStop,
+        MayWipe = verdict.MayWipe,
+        Obstacles = { verdict.Obstacles.Select(o => new V1.CheckNodesResponse.Types.Obstacle { Kind = o.Kind, Detail = o.Detail, BlocksStop = o.BlocksStop }) },
+    };
+
     private static V1.RaftNode Of(NodeReport node)
     {
         V1.RaftNode message = new()

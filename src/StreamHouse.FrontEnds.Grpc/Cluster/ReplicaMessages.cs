@@ -44,6 +44,7 @@ internal static class ReplicaMessages
         Leader = partition.Leader ?? "",
         UnderReplicated = partition.Replicas.IsUnderReplicated,
         Replicas = { partition.Replicas.Replicas.Select(Of) },
+        FormerAgents = { partition.Replicas.FormerAgents },
     };
 
     private static ReplicaSet.Types.Replica Of(ReplicaInfo replica)

@@ -83,7 +83,7 @@ internal sealed class RequestRights(IBroker broker) : Interceptor
         GetStatusRequest or GetCostRequest or DescribeClusterRequest or ListAssignmentsRequest or WatchClusterRequest => [new(Right.DescribeCluster)],
         GetOverviewRequest or GetHealthRequest or GetLatencyRequest or GetTimelineRequest => [new(Right.DescribeCluster)],
         DrainAgentRequest or MovePartitionRequest or RebalanceRequest => [new(Right.AlterCluster)],
-        ListNodesRequest or ListReplicasRequest => [new(Right.DescribeCluster)],
+        ListNodesRequest or CheckNodesRequest or ListReplicasRequest => [new(Right.DescribeCluster)],
         JoinNodeRequest or LeaveNodeRequest => [new(Right.AlterCluster)],
         MoveReplicasRequest or UndoMoveRequest or SetReplicationFactorRequest => [new(Right.AlterCluster)],
         ElectLeadersRequest or RecoverPartitionRequest => [new(Right.AlterCluster)],

@@ -20,3 +20,6 @@ internal sealed record NodeDetails(
         n.Id, n.Name, n.Address, n.State.ToString().ToLowerInvariant(), n.Seat.ToString().ToLowerInvariant(), n.IsLive, n.Zone, n.Version,
         n.EntriesBehind, n.Copies, n.CopyBytes, n.FreeBytes, n.IsFull, n.Progress);
 }
+
+/// <summary>Response of <c>GET /v1/cluster/nodes/{node}/check</c>. <c>MayStop</c> assumes that the node returns with its folder.</summary>
+internal sealed record NodeCheck(string Name, bool MayStop, bool MayWipe, IReadOnlyList<NodeObstacle> Obstacles);

@@ -1,3 +1,4 @@
+using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.Services.Nodes;
@@ -8,10 +9,17 @@ namespace StreamHouse.FrontEnds.Http.Cluster;
 /// <summary>Shows and removes the nodes of a Raft cluster.</summary>
 internal static class NodeEndpoints
 {
+    private const int WaitMsMax = 60_000;
+
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
+
     public static void Map(RouteGroupBuilder api)
     {
         api.MapGet("/cluster/nodes", ListAsync).Needs(Right.DescribeCluster)
             .WithSummary("Lists the nodes of a Raft cluster, also while it has no leader.").Produces<NodeList>();
+        api.MapGet("/cluster/nodes/{node}/check", CheckAsync).Needs(Right.DescribeCluster)
+            .WithSummary("Says whether a node may stop, or be wiped, now. 'waitMs' waits for 'mayWipe', or with 'restart' for 'mayStop'.")
+            .Produces<NodeCheck>();
         api.MapPut("/cluster/nodes/{node}/leave", LeaveAsync).Needs(Right.AlterCluster)
             .WithSummary("Begins to move a node's work to a successor, or to any other nodes. Does not wait for that.")
             .Produces(StatusCodes.Status204NoContent);
@@ -19,8 +27,27 @@ internal static class NodeEndpoints
             .WithSummary("Ends a leave, so that the node stays in the cluster.").Produces(StatusCodes.Status204NoContent);
     }
 
-    private static async Task<IResult> ListAsync(HttpContext context, CancellationToken ct) =>
-        Results.Json(NodeList.Of(await RaftNodes.Require(NodesOf(context)).ListAsync(ct)), ApiJson.Context.NodeList);
+    private static async Task<IResult> ListAsync(HttpContext context, IBroker broker, CancellationToken ct) =>
+        Results.Json(NodeList.Of(await RaftNodes.ListAsync(broker, NodesOf(context), ct)), ApiJson.Context.NodeList);
+
+    private static async Task<IResult> CheckAsync(string node, int? waitMs, bool? restart, HttpContext context, IBroker broker, CancellationToken ct)
+    {
+        if (waitMs is < 0 or > WaitMsMax)
+        {
+            throw Arguments.Invalid($"'waitMs' is {waitMs}. It must be from 0 to {WaitMsMax}.");
+        }
+        TimeProvider clock = context.RequestServices.GetRequiredService<TimeProvider>();
+        CancellationToken stopping = context.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+        for (long began = clock.GetTimestamp(); ; await Task.Delay(CheckInterval, clock, ct))
+        {
+            NodeVerdict verdict = (await broker.Cluster.CheckNodesAsync(NodesOf(context), node, ct))[0];
+            if ((restart == true ? verdict.MayStop : verdict.MayWipe) || stopping.IsCancellationRequested
+                || clock.GetElapsedTime(began).TotalMilliseconds >= (waitMs ?? 0))
+            {
+                return Results.Json(new NodeCheck(verdict.Name, verdict.MayStop, verdict.MayWipe, verdict.Obstacles), ApiJson.Context.NodeCheck);
+            }
+        }
+    }
 
     private static async Task<IResult> LeaveAsync(string node, string? successor, bool? force, HttpContext context)
     {

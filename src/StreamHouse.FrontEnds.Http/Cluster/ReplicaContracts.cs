@@ -10,9 +10,15 @@ internal sealed record ReplicaList(IReadOnlyList<ReplicaSet> Partitions, int Tot
 internal sealed record ReplicaSet(
     string Topic, int Partition, string State, string Step, bool UnderReplicated, IReadOnlyList<ReplicaDetails> Replicas, string? Leader = null)
 {
+    /// <summary>The agents that a rollback would return to. Missing if there is no move to undo.</summary>
+    public IReadOnlyList<string>? FormerAgents { get; init; }
+
     public static ReplicaSet Of(ReplicatedPartition p) => new(
         p.Topic.Name, p.Partition, p.State.ToString().ToLowerInvariant(), p.Replicas.Step.ToString().ToLowerInvariant(), p.Replicas.IsUnderReplicated,
-        [.. p.Replicas.Replicas.Select(ReplicaDetails.Of)], p.Leader);
+        [.. p.Replicas.Replicas.Select(ReplicaDetails.Of)], p.Leader)
+    {
+        FormerAgents = p.Replicas.FormerAgents is [] ? null : p.Replicas.FormerAgents,
+    };
 }
 
 /// <summary>A replica. Its role is leader, follower, learner or offline. Its lag in records is missing if no leader has reported it.</summary>

@@ -74,7 +74,7 @@ internal static class StatusEndpoints
         string detail = string.Join(' ', checks.Where(c => c.Detail is not null).Select(Explain));
         BrokerErrorCode code = checks.FirstOrDefault(c => c.Detail is not null)?.Name switch
         {
-            HealthCheck.Agents => BrokerErrorCode.NotLeader,
+            HealthCheck.Agents or HealthCheck.CatchUp => BrokerErrorCode.NotLeader,
             HealthCheck.Drain => BrokerErrorCode.ShuttingDown,
             _ => BrokerErrorCode.StorageFailed,
         };

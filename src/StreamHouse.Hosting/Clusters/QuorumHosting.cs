@@ -1,4 +1,5 @@
 using StreamHouse.Broker;
+using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Hosting.Engines;
@@ -37,7 +38,10 @@ internal sealed class QuorumHosting(Surroundings host, DataFolder? folder, Liste
             return new(replicas, Parking: null, OnStarted: static _ => { });
         }
         LocalBroker? started = null;
-        IObjectStore disks = host.Node?.Objects ?? new FleetDisks(links, () => ListHolders(started?.Cluster.View), TimeProvider.System);
+        IObjectStore disks = host.Node?.Objects ?? new FleetDisks(links, () => ListHolders(started?.Cluster.View), TimeProvider.System)
+        {
+            FindFactor = () => (started?.Cluster.View as ClusterView)?.Leases.Max(row => row.Replicas?.Wanted.Count) ?? 0,
+        };
         IObjectStore? files = folder is null ? null : host.Node?.Files ?? ServeFiles(folder, Port!, undo);
         if (files is not null && host.Settings.Get<BrokerOptions>().AcceptOldMetadata)
         {

@@ -163,6 +163,8 @@ internal sealed class Engine : IAsyncDisposable
             Objects = quorum?.Parking ?? stores.Objects,
             CanPark = quorum?.Parking is not null,
             ClusterSize = host.Node is { } node ? node.MeasureCluster : null,
+            Nodes = host.Node?.Admin,
+            MetadataWriteDuration = host.Node is { } writing ? writing.MeasureWrite : null,
 
             // A host with a clock of its own moves it on purpose.
             TrustsClock = clock != TimeProvider.System,

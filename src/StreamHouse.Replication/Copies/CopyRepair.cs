@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Async;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Replication.Rosters;
 using StreamHouse.Storage.Metadata;
@@ -60,10 +61,10 @@ internal sealed class CopyRepair(
             long began = tasks.Clock.GetTimestamp();
             IReadOnlyDictionary<int, NodeStatus> nodes = listNodes();
             _nodesChangedAt = Census?.Knows(nodes) == true ? _nodesChangedAt : began;
-            CopyCensus census = new(nodes);
+            CopyCensus census = new(nodes, book.Roster!.ShapeOfFolders());
             for (string after = ""; await ReadPageAsync(after, ct) is [.., CopyRow[] last] page; after = last[0].Key)
             {
-                page.ForEach(copies => census.Add(copies, PlanOf(copies, nodes)));
+                page.ForEach(copies => census.Add(copies, PlanOf(copies, nodes), IsYoung(copies)));
             }
             census.Lost = book.Roster!.Shape.HasBucket ? 0 : await file.ReadAsync(session => CopySql.CountLost(session), ct);
             (Census, _counted) = (census, (tasks.Clock.GetTimestamp(), tasks.Clock.GetElapsedTime(began)));
@@ -82,7 +83,9 @@ internal sealed class CopyRepair(
         {
             // A census that was too recent for its cost may be outdated.
             IReadOnlyDictionary<int, NodeStatus> nodes = listNodes();
-            return Census.Knows(nodes) && nodes.Values.All(n => n.Entry.State == Contracts.Cluster.NodeState.Member) ? IdleInterval : BusyInterval;
+            return Census.Knows(nodes) && nodes.Values.All(n => n.Entry.State == Contracts.Cluster.NodeState.Member && Census.IsCurrentFor(n))
+                ? IdleInterval
+                : BusyInterval;
         }
         HashSet<int> failed = [];
         bool hasProgressed = false;
@@ -105,6 +108,8 @@ internal sealed class CopyRepair(
         while (jobs.Count < FetchesAtOnce && bytes < BytesAtOnce && objects.TryDequeue(out CopyRow[]? copies))
         {
             CopyPlan plan = PlanOf(copies, nodes);
+            Invariant.Check(copies[0].Key == copies[^1].Key, "A plan concerns the rows of one object.");
+            Invariant.Check(plan.Target == 0 || nodes[plan.Target].IsReady, "Only a live member gets a copy.");
             if (plan.Surplus != 0)
             {
                 jobs.Add(MarkAsync(copies[0].Key, plan.Surplus, ct));
@@ -140,14 +145,16 @@ internal sealed class CopyRepair(
         }
     }
 
-    private CopyPlan PlanOf(CopyRow[] copies, IReadOnlyDictionary<int, NodeStatus> nodes)
+    private CopyPlan PlanOf(CopyRow[] copies, IReadOnlyDictionary<int, NodeStatus> nodes) =>
+        IsYoung(copies) ? default : CopyPlan.For(copies, nodes, Wanted);
+
+    private bool IsYoung(CopyRow[] copies)
     {
         long age = tasks.Clock.GetUtcNow().ToUnixTimeMilliseconds() - copies[0].StoredAt;
 
         // A PUT from before a change of the nodes may have lost a copy with that change.
-        bool isYoung = copies[0].Put != 0 && age >= 0 && age < SettleTime.TotalMilliseconds && copies.Length < Wanted
+        return copies[0].Put != 0 && age >= 0 && age < SettleTime.TotalMilliseconds && copies.Length < Wanted
             && age < tasks.Clock.GetElapsedTime(_nodesChangedAt).TotalMilliseconds;
-        return isYoung ? default : CopyPlan.For(copies, nodes, Wanted);
     }
 
     private async Task<List<CopyRow[]>> ReadPageAsync(string after, CancellationToken ct) =>

@@ -25,6 +25,8 @@ internal sealed class RaftReplicaHost(HolderOptions options, HolderPorts ports) 
 
     public bool HasSpace => Volatile.Read(ref _freeBytes) >= options.ReservedBytes;
 
+    public TimeSpan WriteDuration => _host?.WriteDuration ?? TimeSpan.Zero;
+
     public bool CanServe
     {
         get => _canServe;

@@ -52,7 +52,11 @@ internal sealed class Newsroom(long term, NodeTasks tasks)
         }
     }
 
-    private static NodeReport Essence(NodeReport node) => node with { EntriesBehind = 0, Copies = 0, CopyBytes = 0, FreeBytes = 0, Progress = "" };
+    private static NodeReport Essence(NodeReport node) => node with
+    {
+        EntriesBehind = 0, Copies = 0, CopyBytes = 0, FreeBytes = 0, Progress = "", ScarceObjects = 0,
+        OwedCopies = node.OwedCopies > 0 ? 1 : node.OwedCopies,
+    };
 
     private static bool IsSame(NodesReport a, NodesReport b, Func<NodeReport, NodeReport> part) =>
         (a.MissingCopies > 0, a.LostObjects) == (b.MissingCopies > 0, b.LostObjects) && a.Nodes.Select(part).SequenceEqual(b.Nodes.Select(part));

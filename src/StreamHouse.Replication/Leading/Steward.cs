@@ -37,7 +37,7 @@ internal sealed class Steward(
         book.Adopt(await file.ReadAsync(RosterSql.Read, ct));
         GroupStatus raft = await group.GetStatusAsync(CancellationToken.None);
         Roster roster = book.Roster!;
-        NodesReport report = new NodesReports(roster, raft, _seats.Plan, repair.Census).Describe(book.Options.Name, rollCall.StatusOf);
+        NodesReport report = new NodesReports(roster, raft, _seats.Plan, repair.Census, rollCall.StatusOf).Describe(book.Options.Name);
         news.Publish(roster, report);
         return (raft, report);
     }
@@ -57,7 +57,7 @@ internal sealed class Steward(
 
     private void WakeRepairAfterChange(IReadOnlyDictionary<int, NodeStatus> nodes)
     {
-        string situation = string.Join(',', nodes.Values.Select(n => (n.Id, n.Entry.State, n.IsLive, n.IsGone, n.Signal?.IsFull, n.Signal?.HasRegisteredFiles)));
+        string situation = string.Join(',', nodes.Values.Select(n => (n.Entry.Run, n.Entry.State, n.IsLive, n.IsGone, n.Vouches, n.Signal?.IsFull)));
         if (situation != _situation)
         {
             _situation = situation;

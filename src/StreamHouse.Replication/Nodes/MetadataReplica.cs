@@ -37,6 +37,9 @@ internal sealed class MetadataReplica : IAsyncDisposable
         (_images, _changed) = (new(tables, _book.Run, _tasks), new(_tasks.Clock));
     }
 
+    /// <summary>How long the present write to the log has taken so far.</summary>
+    public TimeSpan WriteDuration => _host.WriteDuration;
+
     public ReplicatedTables Tables { get; }
 
     public RaftGroup Group { get; private set; } = null!;

@@ -1,4 +1,5 @@
 using StreamHouse.Broker;
+using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Replication.Calls;
@@ -27,6 +28,18 @@ internal sealed class NodeAdmin(NodeParts node) : INodeAdmin
         {
             return WithoutLeader();
         }
+    }
+
+    public async Task<NodesReport> ProbeAsync(CancellationToken ct)
+    {
+        NodesReport report = await ListAsync(ct);
+        bool[] areSilent = await TaskWaits.AllAsync(report.Nodes.Select(
+            async n => n.IsLive && n.Id != node.Book.Id && (await node.Greeter.GreetAsync(new(n.Address, 0), ct)).Card?.Id != n.Id));
+
+        // The leader has counted the copies of the silent nodes.
+        return areSilent.Contains(true)
+            ? report with { Nodes = [.. report.Nodes.Select((n, i) => n with { IsLive = n.IsLive && !areSilent[i], ScarceObjects = null })] }
+            : report;
     }
 
     public Task JoinAsync(string name, CancellationToken ct) =>

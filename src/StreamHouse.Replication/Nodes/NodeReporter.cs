@@ -33,6 +33,7 @@ internal sealed class NodeReporter(NodeParts node, MetadataReplica? replica)
             AppliedIndex = replica is null ? 0 : (await replica.GetStatusAsync()).AppliedIndex,
             FreeBytes = node.Ports.Folder?.FreeBytes,
             IsFull = node.Copies.Holder?.IsFull ?? false,
+            IsStalled = replica?.WriteDuration > RollCall.SilenceMax,
             HasRegisteredFiles = node.Keeper?.HasScanned ?? true,
             KnownTerm = _known.Term,
             KnownNumber = _known.Number,

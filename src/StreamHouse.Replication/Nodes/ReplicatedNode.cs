@@ -48,6 +48,9 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
     /// <summary>Whether this node leads the metadata. Its own file then has every completed write.</summary>
     public bool LeadsMetadata => _replica?.Tenure is not null;
 
+    /// <summary>See <see cref="BrokerPorts.MetadataWriteDuration"/>.</summary>
+    public TimeSpan MeasureWrite() => _replica?.WriteDuration ?? TimeSpan.Zero;
+
     /// <summary>Completes with the cause when the node cannot continue. The process must then end.</summary>
     public Task<Exception> Failed => _failed.Task;
 

@@ -18,25 +18,29 @@ namespace StreamHouse.Replication.Parking;
 internal sealed class FleetDisks(INodeLinks links, Func<IEnumerable<(ReplicaHolder Holder, bool IsLive)>> listHolders, TimeProvider clock)
     : IObjectStore
 {
-    private const int Copies = 3;
+    private const int CopiesMin = 3;
 
     /// <summary>A call has this time, and a second for each MiB.</summary>
     private static readonly TimeSpan CallTime = TimeSpan.FromSeconds(5);
 
     public string Location => "the holders' folders";
 
+    /// <summary>Returns the highest replication factor. A parked tail must be as safe as it was in the logs.</summary>
+    public Func<int> FindFactor { get; init; } = static () => CopiesMin;
+
     public async Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct)
     {
         using var joined = PooledBytes.Join(content);
         CopyRow copy = new(key, 0, 0, Crc32C.Compute(joined.Memory.Span), joined.Length);
         (ReplicaHolder Holder, bool IsLive)[] holders = Order(key);
-        (int live, int needed) = (holders.Count(h => h.IsLive), (Math.Min(Copies, holders.Length) / 2) + 1);
+        int copies = Math.Max(CopiesMin, FindFactor());
+        (int live, int needed) = (holders.Count(h => h.IsLive), (Math.Min(copies, holders.Length) / 2) + 1);
         List<IOException> faults = [];
         int asked = 0;
-        while (asked < live && asked - faults.Count < Copies)
+        while (asked < live && asked - faults.Count < copies)
         {
             IOException?[] results = await TaskWaits.AllAsync(
-                holders[asked..Math.Min(live, Copies + faults.Count)].Select(h => TryAsync(h.Holder, CallNames.StoreCopy, copy, joined.Memory, ct)));
+                holders[asked..Math.Min(live, copies + faults.Count)].Select(h => TryAsync(h.Holder, CallNames.StoreCopy, copy, joined.Memory, ct)));
             asked += results.Length;
             faults.AddRange(results.OfType<IOException>());
         }

@@ -12,6 +12,9 @@ internal sealed record NodeSignal(int Id, Guid Run, ClusterShape Shape)
 
     public bool IsFull { get; init; }
 
+    /// <summary>Whether a write to its log of the metadata hangs.</summary>
+    public bool IsStalled { get; init; }
+
     /// <summary>Whether this process has compared its whole folder with the metadata.</summary>
     public bool HasRegisteredFiles { get; init; }
 
@@ -35,6 +38,9 @@ internal sealed record NodeStatus(RosterEntry Entry, NodeSignal? Signal, bool Is
 
     /// <summary>Whether the cluster counts on it.</summary>
     public bool Stays => Entry.State == NodeState.Member && !IsGone;
+
+    /// <summary>Whether its rows of copies stand for files that can be read now. A process that has not scanned its folder may lack them.</summary>
+    public bool Vouches => IsLive && Signal is { HasRegisteredFiles: true, IsStalled: false };
 
     /// <summary>Whether it can take a seat or a copy now.</summary>
     public bool IsReady => Entry.State == NodeState.Member && IsLive;

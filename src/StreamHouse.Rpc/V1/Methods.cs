@@ -47,6 +47,7 @@ public static partial class ClusterService
     internal static Method<ListSettingsRequest, ListSettingsResponse> ListSettings => __Method_ListSettings;
     internal static Method<ChangeSettingsRequest, ChangeSettingsResponse> ChangeSettings => __Method_ChangeSettings;
     internal static Method<ListNodesRequest, ListNodesResponse> ListNodes => __Method_ListNodes;
+    internal static Method<CheckNodesRequest, CheckNodesResponse> CheckNodes => __Method_CheckNodes;
     internal static Method<JoinNodeRequest, JoinNodeResponse> JoinNode => __Method_JoinNode;
     internal static Method<LeaveNodeRequest, LeaveNodeResponse> LeaveNode => __Method_LeaveNode;
 }

@@ -1,14 +1,30 @@
 using System.Globalization;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts.Insight;
 
 namespace StreamHouse.Services.Insight;
 
 /// <summary>Judges a fleet by the checks of its servers and the state of its partitions.</summary>
 internal static class FleetChecks
 {
-    /// <summary>Returns the checks of a server. A drain is no fault, because an operator has asked for it.</summary>
-    public static IEnumerable<HealthCheck> Of(ServerState server) => server.Report?.Health.Checks.Where(c => c.Name != HealthCheck.Drain) ?? [];
+    private const int NamesMax = 10;
+
+    /// <summary>A report can be some seconds old, so smaller differences prove nothing.</summary>
+    private const int ClockSecondsMax = 60;
+
+    /// <summary>Returns the checks of a server. A drain is no fault, and the checks of the whole cluster cover its copies and replicas.</summary>
+    public static IEnumerable<HealthCheck> Of(ServerState server) =>
+        server.Report?.Health.Checks.Where(c => c.Name is not (HealthCheck.Drain or HealthCheck.CatchUp or HealthCheck.Copies)) ?? [];
+
+    /// <summary>Compares a server's clock with the median of all. Null if they agree.</summary>
+    public static string? ExplainClock(ServerState server, IReadOnlyList<ServerState> servers)
+    {
+        long[] steps = [.. servers.Select(s => s.Report?.Activity.NewestStep).OfType<long>().Order()];
+        long seconds = server.Report is { } report ? (report.Activity.NewestStep - steps[(steps.Length - 1) / 2]) * ActivitySample.StepSeconds : 0;
+        return Math.Abs(seconds) <= ClockSecondsMax ? null : string.Create(
+            CultureInfo.InvariantCulture, $"Its clock is {Math.Abs(seconds):N0} s {(seconds > 0 ? "ahead of" : "behind")} the others. Correct it.");
+    }
 
     public static FleetHealth Judge(ClusterSummary cluster, IReadOnlyList<ServerState> servers, NodesReport? nodes)
     {
@@ -18,6 +34,12 @@ internal static class FleetChecks
             new("partitions", cluster.Offline == 0 ? ExplainUnderReplicated(cluster) : ExplainOffline(cluster), []),
             .. servers.SelectMany(s => Of(s).Select(c => (Server: s.Name, Check: c)))
                 .GroupBy(c => c.Check.Name, c => (c.Server, c.Check.Error), Combine),
+            .. ((FleetCheck[])
+            [
+                new(HealthCheck.Copies, ExplainCopies(nodes), []),
+                new("redundancy", ExplainFragility(cluster, nodes), []),
+                Combine("clocks", servers.Select(s => (s.Name, ExplainClock(s, servers)))),
+            ]).Where(c => c.Error is not null),
         ];
         bool acceptsRecords = servers.Any(s => s.Agent.Node.Session.Capacity > 0 && s.Report is { Health.State: not HealthState.Unavailable });
         return new FleetHealth(
@@ -37,6 +59,22 @@ internal static class FleetChecks
     private static IEnumerable<(string Server, string? Error)> FindDown(NodesReport? nodes, IReadOnlyList<ServerState> servers) =>
         (nodes?.Nodes ?? []).Where(n => n is { State: not NodeState.Left, IsLive: false } && servers.All(s => s.Name != n.Name))
             .Select(n => (n.Name, (string?)"The node is down. See 'streamctl node list'."));
+
+    private static string? ExplainCopies(NodesReport? nodes) => nodes switch
+    {
+        { LostObjects: > 0 } => $"{nodes.LostObjects} objects have no sound copy, so their records cannot be read. See 'streamctl node list'.",
+        { MissingCopies: > 0 } => $"{nodes.MissingCopies} copies of objects are missing. Stop no node before 'streamctl node check' allows it.",
+        _ => null,
+    };
+
+    // Like a unified server, a cluster of one or two nodes makes no promise about lost disks.
+    private static string? ExplainFragility(ClusterSummary cluster, NodesReport? nodes) =>
+        nodes is { CopiesWanted: 1 } && nodes.Nodes.Count(n => n.State == NodeState.Member) >= 3
+            ? "One lost disk can harm all topics, because each object has one copy. Raise Objects:Copies."
+        : cluster.FragileTopics is [_, ..] topics
+            ? $"One lost disk can harm these topics, which have fewer than 3 replicas: {string.Join(", ", topics.Take(NamesMax))}"
+                + (topics.Count > NamesMax ? $" and {topics.Count - NamesMax} more" : "") + ". Run 'streamctl topic alter TOPIC --replication-factor 3'."
+        : null;
 
     private static string? ExplainState(AgentSummary agent) =>
         agent.State == AgentState.Unreachable ? $"Most other servers cannot connect to {agent.Node.Describe()}." : null;

@@ -74,13 +74,14 @@ internal sealed class FleetSnapshot(
     private static AppendTimes? TimesAt(IReadOnlyList<LatencyBucket> latency, double percentile) =>
         LatencyHistogram.At(latency, percentile) is { } steps ? AppendTimes.Of(steps) : null;
 
-    private static ServerOverview Describe(ServerState server)
+    private ServerOverview Describe(ServerState server)
     {
         Session session = server.Agent.Node.Session;
         return new ServerOverview(
             server.Name, session.IsCold ? "cold" : session.Capacity == 0 ? "api" : "agent", server.Agent.State, session.Zone, session.AgentGroup,
             session.IsAlone ? ServerIdentity.Version : session.Version, session.IsAlone, server.Agent.Partitions, server.Agent.GroupShards,
-            server.Report?.Activity.PerSecond, server.Error ?? FleetChecks.Of(server).FirstOrDefault(c => c.Error is not null)?.Error);
+            server.Report?.Activity.PerSecond,
+            server.Error ?? FleetChecks.Of(server).FirstOrDefault(c => c.Error is not null)?.Error ?? FleetChecks.ExplainClock(server, servers));
     }
 
     private ActivitySample[] Last(int steps) => Array.FindAll(samples, s => s.Step > newest - steps);

@@ -40,7 +40,9 @@ internal sealed class GroupBrowser(IBroker broker, Caller caller)
             List<TopicPartition> read = [.. committed.Keys.Where(p => IsSelected(p.Topic))];
             if (query.Topic is null || read.Count > 0 || active?.Members.Any(m => OwnedBy(m, active).Any(p => p.Topic.Name == query.Topic)) == true)
             {
-                long lag = (await broker.Partitions.ReadAsync(read, ct)).Sum(log => log.CountFrom(committed[log.Partition]));
+                IReadOnlyList<PartitionStatus> logs = await broker.Partitions.ReadAsync(read, ct);
+                Dictionary<TopicPartition, long> last = ReadLastLags(group.Group, logs);
+                long lag = logs.Sum(log => Math.Max(log.CountFrom(committed[log.Partition]), last.GetValueOrDefault(log.Partition)));
                 found.Add((group, active?.Members.Count ?? 0, lag));
             }
         }
@@ -86,6 +88,7 @@ internal sealed class GroupBrowser(IBroker broker, Caller caller)
         Dictionary<TopicId, string> names = all.Select(p => p.Topic).Distinct().Select(broker.Topics.Find).OfType<TopicDescription>()
             .ToDictionary(t => t.Id, t => t.Name);
         IReadOnlyList<PartitionStatus> logs = await broker.Partitions.ReadAsync(all.FindAll(p => IsSelected(p.Topic)), ct);
+        Dictionary<TopicPartition, long> last = ReadLastLags(group, logs);
         List<PartitionStatus> page =
         [
             .. query.Page.Cut(logs.OrderByDescending(log => query.IsByLag ? LagIn(log) : 0)
@@ -104,7 +107,8 @@ internal sealed class GroupBrowser(IBroker broker, Caller caller)
 
         bool IsSelected(TopicId topic) => names.TryGetValue(topic, out string? name) && name == (query.Topic ?? name);
         long? CommittedIn(PartitionStatus log) => committed.GetValueOrDefault(log.Partition, -1) is >= 0 and var offset ? offset : null;
-        long? LagIn(PartitionStatus log) => CommittedIn(log) is { } offset ? log.CountFrom(offset) : null;
+        long? LagIn(PartitionStatus log) =>
+            CommittedIn(log) is { } offset ? Math.Max(log.CountFrom(offset), last.GetValueOrDefault(log.Partition)) : null;
     }
 
     /// <summary>Returns a group's committed offsets in the topics that the caller may see.</summary>
@@ -114,6 +118,13 @@ internal sealed class GroupBrowser(IBroker broker, Caller caller)
     public async Task<Dictionary<TopicPartition, long>> ReadCommittedAsync(string group, CancellationToken ct, bool withNone = false) =>
         (await broker.Groups.FetchOffsetsAsync(group, null, ct))
         .Where(o => (withNone || o.Offset >= 0) && IsVisible(o.Partition.Topic)).ToDictionary(o => o.Partition, o => o.Offset);
+
+    // No leader has reported the end of these partitions. The samples remember it.
+    private Dictionary<TopicPartition, long> ReadLastLags(string group, IReadOnlyList<PartitionStatus> logs) =>
+        logs.Where(log => log.LacksTail).Select(log => log.Partition).ToList() is [_, ..] unknown
+            ? unknown.Zip(broker.Server.ReadLagHistory(group, unknown, static _ => true).Partitions)
+                .ToDictionary(p => p.First, p => p.Second.LastOrDefault())
+            : [];
 
     private bool IsVisible(TopicId topic) => broker.Topics.Find(topic) is { } found && caller.May(Right.DescribeTopic, found.Name);
 

@@ -50,6 +50,10 @@ public sealed class NodeApiTests
         json.ToJsonString().ShouldBe(
             """{"leader":"node-1","term":7,"votersWanted":3,"copiesWanted":3,"objects":1200,"missingCopies":12,"lostObjects":2}""");
 
+        JsonNode check = JsonNode.Parse(await http.GetStringAsync("/v1/cluster/nodes/node-1/check?waitMs=0", Ct))!;
+        ((bool?)check["mayStop"], (string?)check["obstacles"]![0]!["kind"]).ShouldBe((false, "voters"));
+        (await http.GetAsync("/v1/cluster/nodes/node-1/check?waitMs=-1", Ct)).StatusCode.ShouldBe(HttpStatusCode.BadRequest);
+
         await client.Nodes.LeaveAsync("a", ct: Ct);
         await client.Nodes.ReplaceAsync("a", "b", force: true, Ct);
         await client.Nodes.JoinAsync("a", Ct);

@@ -40,6 +40,25 @@ public sealed class NodeCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Check_says_no_with_the_reason_and_can_wait_for_a_yes()
+    {
+        _nodes.Current = Healthy with { MissingCopies = 3 };
+        Run refused = await RunAsync("node check node-1");
+        (refused.ExitCode, refused.Output.Split('\n')[0]).ShouldBe((1, "node-1 must not stop now."));
+        (await RunAsync("partition replicas --under-replicated")).Error.ShouldContain("lack copies of objects");
+        (await RunAsync("node check node-1 --wait --timeout 1m")).ExitCode.ShouldBe(1);
+        (await RunAsync("node check node-9")).ShouldFail(2, "no node 'node-9'");
+
+        _nodes.Play(_nodes.Current, Healthy);
+        Run waited = await RunAsync("node check node-1 --wait");
+        (waited.ExitCode, waited.Output).ShouldBe((0, "node-1 may stop, or be wiped, now.\n"));
+
+        _nodes.Current = Healthy with { CopiesWanted = 1 };
+        (await RunAsync("node check node-1 --wait")).ExitCode.ShouldBe(1);
+        (await RunAsync("node check node-1 --restart")).ExitCode.ShouldBe(0);
+    }
+
+    [Fact]
     public async Task List_shows_seats_missing_copies_and_lost_objects()
     {
         NodeReport emptied = Voter(4) with { Name = "node-2", IsFull = true, Progress = "Refilling." };

@@ -24,8 +24,11 @@ internal sealed class RaftEngines : Scenario
             SimMachine machine = cluster.Add();
             machine.Engine = run.World.AddNode(EngineOptions.Small, name => new ClusterMembership { AgentId = name });
             machine.Engine.Join = async () => await machine.TryJoinAsync() is { } node ? (node.Metadata.Store, node.Objects, node.NeedsRepair) : null;
-            machine.Engine.AddPorts = ports =>
-                ports with { Replicas = machine.CreateReplicaHost(machine.Options.Tick), ClusterSize = machine.Node!.MeasureCluster };
+            machine.Engine.AddPorts = ports => ports with
+            {
+                Replicas = machine.CreateReplicaHost(machine.Options.Tick), ClusterSize = machine.Node!.MeasureCluster, Nodes = machine.Node.Admin,
+                MetadataWriteDuration = machine.Node.MeasureWrite,
+            };
         }
         cluster.Supervise();
         new FolderWatch(cluster).Start();

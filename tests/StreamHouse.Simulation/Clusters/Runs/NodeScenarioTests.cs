@@ -12,5 +12,8 @@ public sealed class NodeScenarioTests
     public void A_cluster_survives_an_incident(string scenario) => SharedRuns.ShouldHoldUpTo(scenario, TestSeeds.Count);
 
     [Fact]
+    public void Disks_that_are_replaced_when_the_check_allows_it_lose_nothing() => SharedRuns.ShouldHold(new DisksInTurn().Name, 1);
+
+    [Fact]
     public void A_PUT_on_a_node_that_has_left_fails_as_transient() => SharedRuns.ShouldHold(new RaftNodes().Name, 96);
 }

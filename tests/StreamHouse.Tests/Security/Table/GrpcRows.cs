@@ -79,6 +79,7 @@ internal static class GrpcRows
         Row("Replica/ElectLeaders", new ElectLeadersRequest(), OnCluster(Alter)),
         Row("Replica/RecoverPartition", new RecoverPartitionRequest(), OnCluster(Alter)),
         Row("Cluster/ListNodes", new ListNodesRequest(), OnCluster(Describe)),
+        Row("Cluster/CheckNodes", new CheckNodesRequest(), OnCluster(Describe)),
         Row("Cluster/JoinNode", new JoinNodeRequest(), OnCluster(Alter)),
         Row("Cluster/LeaveNode", new LeaveNodeRequest(), OnCluster(Alter)),
         Row("Recovery/ListCheckpoints", new ListCheckpointsRequest(), OnCluster(Describe)),

@@ -66,6 +66,7 @@ internal static class HttpRows
         Row("PUT /v1/cluster/agents/{agent}/drain", OnCluster(Alter)),
         Row("DELETE /v1/cluster/agents/{agent}/drain", OnCluster(Alter)),
         Row("GET /v1/cluster/nodes", OnCluster(Describe)),
+        Row("GET /v1/cluster/nodes/{node}/check", OnCluster(Describe)),
         Row("PUT /v1/cluster/nodes/{node}/leave", OnCluster(Alter)),
         Row("DELETE /v1/cluster/nodes/{node}/leave", OnCluster(Alter)),
         Row("GET /v1/checkpoints", OnCluster(Describe)),
