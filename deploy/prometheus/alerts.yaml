@@ -17,6 +17,21 @@ groups:
           summary: "Prometheus cannot scrape {{ $labels.instance }}."
           runbook: docs/operate/monitoring.md#streamhouseserverdown
 
+      - alert: StreamHouseDiskHangs
+        expr: max_over_time(streamhouse_disk_wait_seconds[1m]) > 5
+        labels: { severity: critical }
+        annotations:
+          summary: "A write to the disk of {{ $labels.instance }} hangs."
+          runbook: docs/operate/monitoring.md#streamhousediskhangs
+
+      - alert: StreamHouseClockWrong
+        expr: abs(streamhouse_clock_seconds - timestamp(streamhouse_clock_seconds)) > 60
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The clock of {{ $labels.instance }} is wrong by more than a minute."
+          runbook: docs/operate/monitoring.md#streamhouseclockwrong
+
       - alert: StreamHousePartitionsOffline
         expr: max by (job) (streamhouse_partitions_offline) > 0
         for: 1m

@@ -71,6 +71,7 @@ spec:
           livenessProbe:
             httpGet: { path: /health/live, port: health }
             timeoutSeconds: 5
+          # A started pod is ready when it has its vote, its replicas and its copies. Updates and the disruption budget wait for that.
           readinessProbe:
             httpGet: { path: /health/ready, port: health }
             periodSeconds: 5

@@ -54,14 +54,14 @@ internal sealed class FleetParts
             Access = fleet.Access, Writes = writes, Reads = reads, Led = led, Partitions = led, Groups = Shards, GroupStore = groups,
             AgentId = me.AgentId, AgentGroup = me.AgentGroup, Zones = fleet.Zones, Follower = follower, Witness = guard.Witness,
             Topics = ComposeTopics(fleet, writes.Led, settings),
-            Cluster = new LocalCluster(follower, Member, admin, settings) { Replicas = Quorums.Admin },
+            Cluster = new LocalCluster(follower, Member, admin, settings) { Replicas = Quorums.Admin, Survey = Quorums.Survey },
             Survey = Quorums.Survey, FollowedBytes = Quorums.FollowedBytes,
             Health = new HealthMonitor(
                 ports, fleet.Access.CheckAsync, core.Storage, core.Memory, core.Catalog, agents,
                 () => follower.View.Find(core.Leadership.Incarnation))
             {
                 Guard = guard,
-                CatchUp = me.Capacity == 0 ? null : new CatchUp(me.AgentId, () => follower.View),
+                CatchUp = me.Capacity == 0 ? null : new CatchUp(me.AgentId, () => follower.View, () => core.Leadership.Incarnation),
             },
         };
     }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Broker.Replicas;
 using StreamHouse.Contracts.Cluster;
@@ -20,6 +21,14 @@ internal sealed partial class ReplicaSurvey(ReplicaTable? table, IPeerCalls? pee
             ? JsonSerializer.Deserialize(answer, Json.Default.SurveyAnswer)
             : null;
 
+    /// <summary>Finds the holders whose sessions have outlived their processes or their logs, or that cannot be reached.</summary>
+    public async Task<int[]> FindSilentAsync(IEnumerable<ClusterNode> servers, CancellationToken ct) =>
+    [
+        .. (await TaskWaits.AllAsync(servers.Where(n => n.Session.Holder != 0).Select(async n =>
+            await AskAsync(n, new([]), ct) is { } answer && (answer.Holder ?? n.Session.Holder) == n.Session.Holder ? 0 : n.Session.Holder)))
+            .Where(holder => holder != 0),
+    ];
+
     public async Task<byte[]> AnswerAsync(byte[] question) => JsonSerializer.SerializeToUtf8Bytes(
         await AnswerAsync(JsonSerializer.Deserialize(question, Json.Default.SurveyQuestion)!), Json.Default.SurveyAnswer);
 
@@ -39,6 +48,7 @@ internal sealed partial class ReplicaSurvey(ReplicaTable? table, IPeerCalls? pee
         }
         return new SurveyAnswer([.. question.LagsOf.Select(group => table?.Find(group)?.Lags)], logs)
         {
+            Holder = table?.Holder ?? 0,
             Uploads = question.UploadsOf is { } groups ? startUploads(groups) : null,
         };
     }
@@ -68,6 +78,9 @@ internal sealed record SurveyedPartition(Guid Topic, int Partition, long TieredE
 internal sealed record SurveyAnswer(IReadOnlyList<ReplicaLag[]?> Lags, IReadOnlyList<SurvivingLog> Logs)
 {
     public IReadOnlyList<TailEnd>? Uploads { get; init; }
+
+    /// <summary>The log of the server that answers. 0 if it has none, and null from an older version.</summary>
+    public int? Holder { get; init; }
 }
 
 /// <summary>The high watermark of a group, as the leader of an epoch has it.</summary>

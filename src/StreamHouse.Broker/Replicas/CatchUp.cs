@@ -7,7 +7,7 @@ namespace StreamHouse.Broker.Replicas;
 /// <remarks>
 /// A node that has caught up once stays ready, and one of the live nodes is always ready. Nothing inside the cluster waits for readiness.
 /// </remarks>
-internal sealed class CatchUp(string name, Func<ClusterView> view)
+internal sealed class CatchUp(string name, Func<ClusterView> readView, Func<Guid> incarnation)
 {
     private volatile bool _isDone;
 
@@ -19,13 +19,16 @@ internal sealed class CatchUp(string name, Func<ClusterView> view)
         {
             return null;
         }
-        StopCheck check = new(nodes, view());
+        ClusterView view = readView();
+        StopCheck check = new(nodes, view);
+
+        // Until its session exists, the view can show the replicas of a former folder as in sync.
         NodeReport? self = nodes.Nodes.LastOrDefault(n => n.Name == name && n.State != NodeState.Left);
-        if ((self is null ? "The leader has not heard from it yet." : check.ExplainBacklog(self)) is not { } backlog)
+        if ((self is null || view.Find(incarnation()) is null ? "It has not joined yet." : check.ExplainBacklog(self)) is not { } backlog)
         {
             _isDone = true;
             return null;
         }
-        return nodes.Nodes.Any(n => n.IsLive && n.State != NodeState.Left && check.ExplainBacklog(n) is null) ? backlog : null;
+        return nodes.Nodes.Any(n => n != self && n.IsLive && n.State != NodeState.Left && check.ExplainBacklog(n) is null) ? backlog : null;
     }
 }

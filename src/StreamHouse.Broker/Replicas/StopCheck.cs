@@ -25,6 +25,9 @@ internal sealed class StopCheck(NodesReport? nodes, ClusterView view)
 
     private readonly NodeReport[] _present = [.. nodes?.Nodes.Where(n => n.State != NodeState.Left) ?? []];
 
+    /// <summary>The holders that have a session, but have not answered just now. Their replicas do not count.</summary>
+    public IReadOnlyCollection<int> SilentHolders { get; init; } = [];
+
     /// <summary>Judges one node, or each by itself if the name is null.</summary>
     /// <exception cref="BrokerException">The name is unknown.</exception>
     public IReadOnlyList<NodeVerdict> Judge(string? name)
@@ -48,8 +51,7 @@ internal sealed class StopCheck(NodesReport? nodes, ClusterView view)
             : node is { Seat: NodeSeat.Voter, EntriesBehind: > EntriesBehindMax } ? $"It lacks {node.EntriesBehind} entries of the metadata."
             : nodes.CountsScarcity && node.OwedCopies is null ? "The leader counts its copies."
             : owed > 0 ? $"Repair still has to copy {owed} objects."
-            : List(_held[node.Name].Where(h => h.HasLeader && !h.Own.IsInSync && !h.Own.IsRemoving && (!h.Own.IsAdding || h.Partition.IsFilling))) is { } behind
-                ? $"Its replicas of {behind} are not in sync."
+            : List(_held[node.Name].Where(h => h.CatchesUp)) is { } behind ? $"Its replicas of {behind} are not in sync."
             : null;
     }
 
@@ -130,7 +132,8 @@ internal sealed class StopCheck(NodesReport? nodes, ClusterView view)
     {
         int factor = held.Partition.Factor;
         int others = held.Partition.Replicas.Count(
-            r => r.IsInSync && r != held.Own && (nodes is null || _present.Any(n => n.Name == r.Holder.AgentId && Works(n))));
+            r => r.IsInSync && r != held.Own && !SilentHolders.Contains(r.Holder.Id)
+                && (nodes is null || _present.Any(n => n.Name == r.Holder.AgentId && Works(n))));
         return others >= Math.Max((factor / 2) + 1, Math.Min(held.Topic.Config.MinInSyncReplicas, factor - 1));
     }
 
@@ -164,5 +167,9 @@ internal sealed class StopCheck(NodesReport? nodes, ClusterView view)
         public string Name => $"{Topic.Name}/{Number}";
 
         public bool HasLeader => Partition.Replicas.Any(static r => r.Role == ReplicaRole.Leader);
+
+        /// <summary>Whether the partition misses this replica, and has the majority that can bring it up to date.</summary>
+        public bool CatchesUp => !Own.IsInSync && !Own.IsRemoving && (!Own.IsAdding || Partition.IsFilling)
+            && (HasLeader || Partition.Replicas.Count(static r => r.Role == ReplicaRole.Follower) * 2 > Partition.Replicas.Count);
     }
 }

@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Leases;
+using StreamHouse.Broker.Quorums;
 using StreamHouse.Broker.Replicas;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
@@ -21,6 +22,9 @@ internal sealed class LocalCluster(ClusterFollower? follower, ClusterMember? mem
 
     public IReplicaAdmin? Replicas { get; init; }
 
+    /// <summary>Asks the holders of replicas. Null for a unified server.</summary>
+    public ReplicaSurvey? Survey { get; init; }
+
     public ClusterSettings Settings => settings.Current;
 
     // Without the metadata, other processes keep the view up to date.
@@ -40,7 +44,8 @@ internal sealed class LocalCluster(ClusterFollower? follower, ClusterMember? mem
         {
             await StorageFaults.TranslateAsync(follower.ReadAsync).WaitAsync(ct);
         }
-        return new StopCheck(report, follower?.View ?? ClusterView.Unknown).Judge(name);
+        ClusterView view = follower?.View ?? ClusterView.Unknown;
+        return new StopCheck(report, view) { SilentHolders = Survey is null ? [] : await Survey.FindSilentAsync(view.Nodes, ct) }.Judge(name);
     }
 
     public string? ExplainLeave(string name) => follower is null ? null : new StopCheck(nodes: null, follower.View).ExplainLeave(name);

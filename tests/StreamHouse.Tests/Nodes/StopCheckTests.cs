@@ -33,6 +33,8 @@ public sealed class StopCheckTests
         Judge(Healthy with { MissingCopies = 1 }, Whole).ShouldBe("copies", "An older leader counts only the missing copies.");
         Judge(Counted() with { LostObjects = 1 }, Whole).ShouldBe("copies?");
 
+        new StopCheck(null, ViewOf(Whole)) { SilentHolders = [2] }.Judge(null).Select(v => v.MayStop).ShouldBe([false, true, false]);
+
         static string Judge(NodesReport? nodes, ReplicaSet replicas) => string.Join(
             ' ', new StopCheck(nodes, ViewOf(replicas)).Judge("node-1").Single().Obstacles.Select(o => o.Kind + (o.BlocksStop ? "" : "?")));
     }
@@ -41,7 +43,7 @@ public sealed class StopCheckTests
     public void A_started_node_is_unready_until_it_has_caught_up_once_unless_all_others_are_behind_too()
     {
         ReplicaSet replicas = Whole;
-        CatchUp node = new("node-2", () => ViewOf(replicas));
+        CatchUp node = new("node-2", () => ViewOf(replicas), () => IdOf(2));
         NodeReport[] behind = [.. Enumerable.Range(1, 3).Select(id => Node(id) with { OwedCopies = 4 })];
 
         node.Explain(Counted(behind)).ShouldBeNull();
@@ -90,6 +92,8 @@ public sealed class StopCheckTests
         }
     }
 
+    private static Guid IdOf(int node) => new(node, 0, 0, new byte[8]);
+
     private static NodeReport Node(int id) => Voter(id) with { ScarceObjects = 0, OwedCopies = 0 };
 
     private static NodesReport Counted(params NodeReport[] nodes) =>
@@ -98,7 +102,7 @@ public sealed class StopCheckTests
     private static ClusterView ViewOf(ReplicaSet replicas, int running = 3)
     {
         ClusterNode[] servers = [.. Enumerable.Range(1, running).Select(
-            n => new ClusterNode(new(Guid.NewGuid(), $"node-{n}", new Dictionary<string, string>()) { Holder = n }, n, false, false, SessionReport.None))];
+            n => new ClusterNode(new(IdOf(n), $"node-{n}", new Dictionary<string, string>()) { Holder = n }, n, false, false, SessionReport.None))];
         Guid? leader = servers.ElementAtOrDefault(replicas.Wanted[0].Holder - 1)?.Incarnation;
         return ClusterView.Unknown.Apply(new(1, false)
         {

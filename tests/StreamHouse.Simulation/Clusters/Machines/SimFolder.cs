@@ -36,6 +36,9 @@ internal sealed class SimFolder(SimMachine machine, SimRandom random, SimImages 
     /// <summary>A copy of the metadata file takes at least this long.</summary>
     public TimeSpan CopyTime { get; set; }
 
+    /// <summary>What the engine hears of the present write. Simulated writes pause before they begin, so they take no time.</summary>
+    public TimeSpan ReportedWriteDuration { get; set; }
+
     public long FreeBytes => Capacity - (Files.Stored.Count * FileBytes);
 
     public bool HasMetadata => Metadata is not null;

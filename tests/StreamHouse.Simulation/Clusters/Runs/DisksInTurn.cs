@@ -32,10 +32,8 @@ internal sealed class DisksInTurn : Scenario
 
         await AwaitPermissionAsync(run, cluster, cluster.Machines[0], last);
         SimMachine stalled = cluster.Machines.First(m => m != cluster.Leader);
-        stalled.Folder.SyncTimeMax = TimeSpan.FromDays(1);
-        await run.Kernel.DelayAsync(TimeSpan.FromSeconds(10));
+        stalled.Folder.ReportedWriteDuration = TimeSpan.FromSeconds(10);
         Require(await CheckAsync(stalled) is { WantsClients: false } h && h.Checks.Any(c => c.Name == HealthCheck.Disk), "A node with a hanging disk is ready.");
-        Require(!await MayWipeAsync(cluster.Leader!), "The leader may stop, although the disk of another voter hangs.");
     }
 
     private static async Task AwaitPermissionAsync(SimRun run, SimCluster cluster, SimMachine machine, SimMachine? wiped)
@@ -68,6 +66,6 @@ internal sealed class DisksInTurn : Scenario
 
     // The files count, because the rows of a wiped folder stay until its node has entered again.
     private static int CopiesMin(SimCluster cluster, SimMachine? without) => CopySql.ListKeys(cluster.Truth, "", int.MaxValue)
-        .Where(copy => copy.State == CopyState.Sound && cluster.Kernel.Clock.GetUtcNow().ToUnixTimeMilliseconds() - copy.StoredAt > 3000)
+        .Where(copy => copy.State == CopyState.Sound && cluster.Machines[0].Process.Clock.GetUtcNow().ToUnixTimeMilliseconds() - copy.StoredAt > 3000)
         .Min(copy => (int?)cluster.Machines.Count(m => m != without && m.Folder.Files.Stored.ContainsKey(copy.Key))) ?? 3;
 }

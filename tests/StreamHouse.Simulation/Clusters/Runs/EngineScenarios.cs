@@ -27,7 +27,7 @@ internal sealed class RaftEngines : Scenario
             machine.Engine.AddPorts = ports => ports with
             {
                 Replicas = machine.CreateReplicaHost(machine.Options.Tick), ClusterSize = machine.Node!.MeasureCluster, Nodes = machine.Node.Admin,
-                MetadataWriteDuration = machine.Node.MeasureWrite,
+                MetadataWriteDuration = () => machine.Folder.ReportedWriteDuration,
             };
         }
         cluster.Supervise();
