@@ -23,6 +23,9 @@ public readonly record struct ConsumerStart
     /// <summary>Start at the committed offset of <see cref="ConsumerOptions.Group"/>, or as <see cref="ConsumerOptions.OffsetReset"/> says.</summary>
     public static ConsumerStart Committed { get; } = new(StartKind.Committed);
 
+    /// <summary>Like <see cref="Committed"/>, for a partition that is newer than the consumer. Its end would skip records.</summary>
+    internal static ConsumerStart CommittedOfAdded { get; } = new(StartKind.Committed, 1);
+
     internal StartKind Kind { get; }
 
     internal long Value { get; }

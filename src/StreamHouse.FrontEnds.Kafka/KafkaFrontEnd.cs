@@ -46,7 +46,7 @@ internal static class KafkaFrontEnd
         MetadataHandler metadata = new(broker, options, directory);
         handlers.Add(metadata);
         handlers.Add(new DescribeTopicPartitionsHandler(broker, metadata));
-        handlers.Add(new ListOffsetsHandler(broker, options));
+        handlers.Add(new ListOffsetsHandler(broker, options, clock));
         handlers.Add(new OffsetForLeaderEpochHandler(broker));
         handlers.Add(new InitProducerIdHandler(broker));
         AddGroups(handlers, broker, clock, directory);
@@ -79,7 +79,7 @@ internal static class KafkaFrontEnd
         handlers.Add(new ConsumerGroupDescribeHandler(broker.Groups));
         handlers.Add(new ShareGroupHeartbeatHandler());
         handlers.Add(new OffsetCommitHandler(broker));
-        handlers.Add(new OffsetFetchHandler(broker));
+        handlers.Add(new OffsetFetchHandler(broker, clock));
         handlers.Add(new OffsetDeleteHandler(broker));
         handlers.Add(new DescribeGroupsHandler(broker.Groups));
         handlers.Add(new ListGroupsHandler(broker, directory));

@@ -1,3 +1,4 @@
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 
@@ -6,13 +7,18 @@ namespace StreamHouse.Broker.Groups;
 /// <summary>A look at a group's offsets that has begun.</summary>
 /// <param name="Turn">A later look or a reset makes its result void.</param>
 /// <param name="Topics">The split topics, each with whether the group may still make its first commit there.</param>
-internal sealed record ChildReview(long Turn, List<(TopicDescription Topic, bool WaitsForFirstCommit)> Topics);
+/// <param name="Unmeasured">The children whose ends <see cref="JoinedEnds"/> lacks.</param>
+internal sealed record ChildReview(long Turn, List<(TopicDescription Topic, bool WaitsForFirstCommit)> Topics, List<TopicPartition> Unmeasured)
+{
+    /// <summary>The ends that the review has read.</summary>
+    public Dictionary<TopicPartition, long> Ends { get; } = [];
+}
 
 /// <summary>
 /// The children of split topics that one group may read. A child waits until a review has released it. Guarded by the group's lock. See
 /// docs/internals/splits.md.
 /// </summary>
-internal sealed class ChildGate(ITopicCatalog topics, GroupTimers timers)
+internal sealed class ChildGate(ITopicCatalog topics, GroupTimers timers, FailureLatch latch)
 {
     private static readonly TimeSpan WaitingInterval = TimeSpan.FromMilliseconds(500);
 
@@ -21,6 +27,7 @@ internal sealed class ChildGate(ITopicCatalog topics, GroupTimers timers)
 
     private HashSet<TopicPartition>? _released;
     private Dictionary<TopicId, (int Partitions, long Due)>? _firstCommits;
+    private JoinedEnds? _joined;
     private long _topicsVersion = -1;
     private long _due;
     private long _turn;
@@ -40,9 +47,13 @@ internal sealed class ChildGate(ITopicCatalog topics, GroupTimers timers)
     /// <summary>The number of a topic's partitions that do not wait.</summary>
     public int CountReadable(TopicDescription topic) => topic.Partitions - (topic.Splits?.Children.Count(c => Waits(topic, c.Child)) ?? 0);
 
+    /// <summary>See <see cref="JoinedEnds.Find"/>.</summary>
+    public long? FindJoinedEnd(TopicPartition child) => _joined?.Find(child);
+
     /// <summary>Trusts an earlier coordinator until the first review. Otherwise each takeover would revoke the children.</summary>
     public void Adopt(IEnumerable<TopicPartition> assigned)
     {
+        _joined = new JoinedEnds(timers) { IsContinued = true };
         foreach (TopicPartition child in assigned.Where(p => topics.Find(p.Topic)?.Splits?.Of(p.Partition) is not null))
         {
             (_released ??= []).Add(child);
@@ -52,7 +63,7 @@ internal sealed class ChildGate(ITopicCatalog topics, GroupTimers timers)
     /// <summary>Forgets everything, because the group is empty, and anyone may reset its offsets.</summary>
     public void Forget()
     {
-        (_released, _firstCommits, _due, _appliedTurn) = (null, null, 0, ++_turn);
+        (_released, _firstCommits, _joined, _due, _appliedTurn) = (null, null, null, 0, ++_turn);
         Version++;
     }
 
@@ -63,8 +74,9 @@ internal sealed class ChildGate(ITopicCatalog topics, GroupTimers timers)
     public ChildReview? Begin(IEnumerable<string> subscribed, TimeSpan firstCommitWait)
     {
         (_topicsVersion, _due) = (topics.Version, long.MaxValue);
-        List<TopicDescription> split =
-            [.. subscribed.Distinct().Order(StringComparer.Ordinal).Select(topics.Find).OfType<TopicDescription>().Where(t => t.Splits is not null)];
+        List<TopicDescription> read = [.. subscribed.Distinct().Order(StringComparer.Ordinal).Select(topics.Find).OfType<TopicDescription>()];
+        List<TopicPartition> unmeasured = (_joined ??= new JoinedEnds(timers)).Follow(read);
+        List<TopicDescription> split = read.FindAll(t => t.Splits is not null);
         if (split.Count == 0)
         {
             return null;
@@ -74,7 +86,7 @@ internal sealed class ChildGate(ITopicCatalog topics, GroupTimers timers)
             t => t.Id,
             t => _firstCommits?.GetValueOrDefault(t.Id) is { } known && known.Partitions == t.Partitions
                 ? known : (t.Partitions, timers.After(firstCommitWait)));
-        return new ChildReview(++_turn, split.ConvertAll(t => (t, timers.Now < _firstCommits[t.Id].Due)));
+        return new ChildReview(++_turn, split.ConvertAll(t => (t, timers.Now < _firstCommits[t.Id].Due)), unmeasured);
     }
 
     /// <summary>Ends a review.</summary>
@@ -82,9 +94,18 @@ internal sealed class ChildGate(ITopicCatalog topics, GroupTimers timers)
     /// <param name="released">The children that need not wait. Null if the review has failed.</param>
     public void End(ChildReview review, HashSet<TopicPartition>? released)
     {
+        Invariant.Check(_reviews > 0 && review.Turn <= _turn, "Each review of a group ends once, after it has begun.", latch);
+        Invariant.Check(
+            released is null || review.Topics.TrueForAll(
+                t => t.Topic.Splits!.Children.All(c => c.IsOpen || !released.Contains(new TopicPartition(t.Topic.Id, c.Child)))),
+            "A group gets no closed child.", latch);
         _reviews--;
         bool isAll = released?.Count == review.Topics.Sum(t => t.Topic.Splits!.Children.Length);
         _due = Math.Min(_due, timers.After(isAll ? ReleasedInterval : WaitingInterval));
+        if (review.Turn > _appliedTurn)
+        {
+            _joined?.Note(review.Unmeasured, review.Ends, released ?? _released ?? []);
+        }
         if (released is not null && review.Turn > _appliedTurn)
         {
             _appliedTurn = review.Turn;

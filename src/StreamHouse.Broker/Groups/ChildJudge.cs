@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
@@ -52,9 +53,16 @@ internal sealed class ChildJudge(ILeaseStore leases, ITopicCatalog topics, TimeS
     {
         Dictionary<int, long> committed =
             offsets.Where(o => o.Partition.Topic == topic.Id && o.Offset >= 0).ToDictionary(o => o.Partition.Partition, o => o.Offset);
+
+        // A split gives a group offset 0 in each child. A group that has no other offsets has never committed, and may never do so.
+        if (committed.All(o => o.Value == 0 && topic.Splits!.Of(o.Key) is not null))
+        {
+            committed.Clear();
+        }
         SortedDictionary<int, PartitionSplit> waiting = [];
         foreach (PartitionSplit split in topic.Splits!.Children)
         {
+            Invariant.Check(split.Parent < split.Child, "A parent is judged before its children.");
             bool hasOffset = committed.TryGetValue(split.Parent, out long offset);
             if (waiting.TryGetValue(split.Parent, out PartitionSplit older))
             {

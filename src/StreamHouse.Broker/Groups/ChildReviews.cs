@@ -2,6 +2,7 @@ using StreamHouse.Broker.Async;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Groups;
@@ -64,11 +65,48 @@ internal sealed class ChildReviews(ChildJudge judge, GroupOffsets offsets, ITopi
         return true;
     }
 
+    /// <summary>Returns why a Kafka Streams application must not read these topics, or null. No child can be withheld from it.</summary>
+    /// <exception cref="BrokerException">The offsets or a parent cannot be read now.</exception>
+    public async Task<string?> FindStreamsObstacleAsync(string group, IEnumerable<string> subscribed)
+    {
+        await judge.ReadTopicsAsync();
+        IReadOnlyList<GroupOffset>? committed = null;
+        foreach (TopicDescription topic in subscribed.Select(topics.Find).OfType<TopicDescription>().Where(t => t.Splits is not null))
+        {
+            committed ??= await offsets.FetchAsync(group, partitions: null, isOfThisLog: null, CancellationToken.None);
+            SortedDictionary<int, PartitionSplit> waiting =
+                await judge.FindWaitingAsync(topic, committed, waitsForFirstCommit: true, CancellationToken.None);
+            if (waiting.Count > 0)
+            {
+                return $"Topic '{topic.Name}' was split, and the group has not finished partition {waiting.Values.First().Parent} up to its split. "
+                    + "Kafka Streams would read keys out of order, and keep the state of a key in two tasks. Reset the group's offsets to the "
+                    + $"end, or accept that with the group setting {GroupSettings.UnorderedSplitsName}=true.";
+            }
+        }
+        return null;
+    }
+
+    private async Task ReadEndsAsync(ChildReview review)
+    {
+        try
+        {
+            foreach (PartitionStatus child in await judge.Partitions.ReadAsync(review.Unmeasured, stop))
+            {
+                review.Ends[child.Partition] = Math.Max(child.LogStartOffset, child.LastStableOffset);
+            }
+        }
+        catch (Exception e) when (e is BrokerException or IOException)
+        {
+            // The children then start at their beginnings.
+        }
+    }
+
     private async Task RunAsync(ConsumerGroup group, ChildReview review)
     {
         HashSet<TopicPartition>? released = null;
         try
         {
+            await (review.Unmeasured.Count > 0 ? ReadEndsAsync(review) : Task.CompletedTask);
             IReadOnlyList<GroupOffset> committed = await offsets.FetchAsync(group.Name, partitions: null, isOfThisLog: null, stop);
             HashSet<TopicPartition> found = [];
             foreach ((TopicDescription topic, bool waitsForFirstCommit) in review.Topics)

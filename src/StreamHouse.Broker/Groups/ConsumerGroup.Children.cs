@@ -50,6 +50,15 @@ internal sealed partial class ConsumerGroup
         }
     }
 
+    /// <summary>Returns a <see cref="JoinedEnd"/> for each of the partitions that has one.</summary>
+    public List<GroupOffset> ListJoinedEnds(IEnumerable<TopicPartition> partitions)
+    {
+        lock (_lock)
+        {
+            return [.. partitions.Select(p => _children.FindJoinedEnd(p) is { } end ? JoinedEnd.Of(p, end) : null).OfType<GroupOffset>()];
+        }
+    }
+
     private void ForgetChildrenIfEmpty()
     {
         if ((_protocols.Assigned?.Members.Count ?? Members.Count) == 0)

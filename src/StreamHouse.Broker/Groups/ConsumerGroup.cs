@@ -40,7 +40,8 @@ internal sealed partial class ConsumerGroup
         (_timers, _topics) = (timers, services.Topics);
         string shown = GroupName.Shorten(name);
         _rebalance = new Rebalance(shown, timers, memory, options, metrics, logger);
-        _protocols = new ProtocolSwitch(name, _rebalance, services with { Children = _children = new ChildGate(services.Topics, timers) });
+        _children = new ChildGate(services.Topics, timers, services.Latch);
+        _protocols = new ProtocolSwitch(name, _rebalance, services with { Children = _children });
         _existence = new GroupExistence(name, _rebalance, _protocols, records, _lock);
         Administration = new GroupAdministration(name, _lock, _rebalance, _protocols, _existence, AfterChange);
         _admission = new Admission(name, _rebalance, options, timers, memory, random);

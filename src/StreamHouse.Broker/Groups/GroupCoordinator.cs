@@ -18,6 +18,8 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
     private readonly GroupOffsets _offsets;
     private readonly GroupRecords _records;
     private readonly BrokerMetrics _metrics;
+    private readonly Func<GroupSettings> _settings;
+    private readonly ILogger _logger;
     private readonly Func<ChildJudge, ChildReviews> _composeReviews;
     private readonly ChildReviews? _reviews;
     private Task _expiring = Task.CompletedTask;
@@ -44,7 +46,7 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
         _records = new GroupRecords(store, _writes, clock, logger);
         Table = new GroupTable(store, _records, space, topics, clock, random, metrics, loops, logger);
         _offsets = new GroupOffsets(store, topics.Find, space, clock, _writes);
-        _metrics = metrics;
+        (_metrics, _settings, _logger) = (metrics, space.Settings, logger);
         _composeReviews = judge => new ChildReviews(judge, _offsets, topics, loops, _stop.Token);
         Expiry = new OffsetExpiry(store, Table, _writes, topics.Find, _options, clock, random, loops, logger);
     }
@@ -96,6 +98,8 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
         {
             ThrowIfInvalid(request);
             GroupProtocol[] protocols = [.. request.Protocols.Select(p => new GroupProtocol(p.Name, p.Metadata.ToArray()))];
+            await (Array.Find(protocols, p => p.Name == ClassicFormat.StreamsProtocol) is { Name: not null } streams
+                ? AdmitStreamsAsync(request.Group, streams) : Task.CompletedTask);
             ConsumerGroup? group = request.MemberId.Length > 0 ? Table.Acquire(request.Group) : Table.AcquireOrAdd(request.Group);
             if (group is null)
             {
@@ -252,7 +256,9 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
 
     /// <inheritdoc/>
     public Task<IReadOnlyList<GroupOffset>> FetchOffsetsAsync(string group, IReadOnlyCollection<TopicPartition>? partitions, CancellationToken ct) =>
-        _offsets.FetchAsync(group, partitions, IsOfThisLog, ct);
+        partitions is not null && With(group, [], g => g.ListJoinedEnds(partitions)) is [_, ..] ends
+            ? AddEndsAsync(_offsets.FetchAsync(group, partitions, IsOfThisLog, ct), ends)
+            : _offsets.FetchAsync(group, partitions, IsOfThisLog, ct);
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<BrokerErrorCode>> DeleteOffsetsAsync(string group, IReadOnlyList<TopicPartition> partitions, CancellationToken ct)
@@ -340,6 +346,20 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
         new() { Error = error, Message = message, MemberId = request.MemberId };
 
     private static BrokerException Refused(BrokerErrorCode error) => new(error, GroupErrors.MessageOf(error));
+
+    private static async Task<IReadOnlyList<GroupOffset>> AddEndsAsync(Task<IReadOnlyList<GroupOffset>> committed, List<GroupOffset> ends) =>
+        [.. (await committed).UnionBy(ends, offset => offset.Partition)];
+
+    // Kafka's response has no room for the cause, so it goes to the log too.
+    private async Task AdmitStreamsAsync(string group, GroupProtocol streams)
+    {
+        if (_reviews is not null && _settings().Of(group).GetValueOrDefault(GroupSettings.UnorderedSplitsName) != "true"
+            && await _reviews.FindStreamsObstacleAsync(group, ConsumerProtocol.ReadSubscription(streams.Metadata.Span) ?? []) is { } obstacle)
+        {
+            Log.StreamsRefused(_logger, GroupName.Shorten(group), obstacle);
+            throw new BrokerException(BrokerErrorCode.InconsistentGroupProtocol, obstacle);
+        }
+    }
 
     private Task<IReadOnlyList<BrokerErrorCode>> CommitAsync(
         string group, MemberIdentity? member, IReadOnlyList<OffsetCommit> offsets, StagingTransaction? transaction)

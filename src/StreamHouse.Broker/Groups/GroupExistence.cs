@@ -17,6 +17,7 @@ internal sealed class GroupExistence(string group, Rebalance rebalance, Protocol
 {
     private volatile Task<BrokerException?> _departuresSaved = Task.FromResult<BrokerException?>(null);
     private bool _hasStoredMembers;
+    private bool _isStreams;
     private int _storedIdsGone;
     private SharedSaves? _shared;
 
@@ -39,6 +40,7 @@ internal sealed class GroupExistence(string group, Rebalance rebalance, Protocol
         rebalance.Generation = Math.Max(rebalance.Generation, stored.Generation);
         rebalance.ProtocolType = rebalance.ProtocolType.Length > 0 ? rebalance.ProtocolType : stored.ProtocolType;
         _hasStoredMembers |= stored.HasMembers;
+        _isStreams |= StoredReaders.WasStreams(stored);
     }
 
     /// <summary>Stores the generation with its assignments.</summary>
@@ -48,6 +50,7 @@ internal sealed class GroupExistence(string group, Rebalance rebalance, Protocol
     public void OnDeleted()
     {
         IsKnown = false;
+        _isStreams = false;
         _hasStoredMembers = false;
         _departuresSaved = Task.FromResult<BrokerException?>(null);
     }
@@ -56,6 +59,7 @@ internal sealed class GroupExistence(string group, Rebalance rebalance, Protocol
     public void AfterChange()
     {
         bool hasFailed = _departuresSaved is { IsFaulted: true } or { IsCompletedSuccessfully: true, Result: not null };
+        _isStreams = protocols.Assigned is null && (rebalance.Protocol is { } protocol ? protocol == ClassicFormat.StreamsProtocol : _isStreams);
         if (protocols.TryHandBack())
         {
             _departuresSaved = Save(isRebalancing: true);
@@ -95,7 +99,10 @@ internal sealed class GroupExistence(string group, Rebalance rebalance, Protocol
         bool isEmpty = rebalance.State == GroupState.Empty;
         _hasStoredMembers = !isEmpty;
         _storedIdsGone = rebalance.Members.IdsGone;
-        StoredGroup stored = new(group, rebalance.Generation, rebalance.ProtocolType, null);
+        StoredGroup stored = new(group, rebalance.Generation, rebalance.ProtocolType, null)
+        {
+            PartitionEpochs = isEmpty && _isStreams ? StoredReaders.StreamsMark.ToArray() : null,
+        };
         return isEmpty ? records.SaveEmptyAsync(stored) : records.SaveAsync(stored, StoredMembership.Encode(rebalance, isRebalancing));
     }
 }

@@ -14,7 +14,7 @@ internal sealed record GroupServices(
     public Func<GroupSettings> Settings { get; init; } = static () => GroupSettings.None;
 
     /// <summary>The children of split topics that the group may read. Each group has a copy of the services with its own gate.</summary>
-    public ChildGate Children { get; init; } = new(Topics, Timers);
+    public ChildGate Children { get; init; } = new(Topics, Timers, new FailureLatch());
 
     /// <summary>The latch of the engine.</summary>
     public FailureLatch Latch { get; init; } = new();

@@ -19,6 +19,9 @@ internal static partial class Log
     [LoggerMessage(Level = LogLevel.Warning, Message = "The new partitions of group {Group} cannot be assigned. Raise Groups:MemoryBytesMax.")]
     public static partial void NoMemoryToAssign(ILogger logger, string group);
 
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The Kafka Streams application {Group} may not join. {Why}")]
+    public static partial void StreamsRefused(ILogger logger, string group, string why);
+
     [LoggerMessage(Level = LogLevel.Debug, Message = "Member {Member} of group {Group} leaves: {Reason}.")]
     public static partial void MemberLeaves(ILogger logger, string group, string member, string reason);
 

@@ -6,6 +6,12 @@ namespace StreamHouse.Broker.Groups;
 /// <summary>Tells from the metadata what a group reads. So any server knows it, whichever coordinates the group.</summary>
 internal static class StoredReaders
 {
+    /// <summary>An empty group has this in place of its partition epochs, if its last members were those of Kafka Streams.</summary>
+    public static ReadOnlySpan<byte> StreamsMark => "stream"u8;
+
+    /// <summary>Whether an empty group is a stopped Kafka Streams application.</summary>
+    public static bool WasStreams(StoredGroup group) => StreamsMark.SequenceEqual(group.PartitionEpochs);
+
     /// <summary>Whether some member subscribes to a topic. A group whose members cannot be read counts as a reader.</summary>
     public static bool Reads(StoredMembers stored, string topic)
     {

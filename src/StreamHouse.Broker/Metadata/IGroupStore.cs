@@ -91,7 +91,7 @@ public sealed record StoredGroup(string Group, int Generation, string ProtocolTy
 
     /// <summary>
     /// Since when the members hold their partitions, in a format of the engine, or null. <see cref="IGroupStore.SaveGenerationAsync"/> stores it with
-    /// the members, and <see cref="IGroupStore.ListMembersAsync"/> returns it.
+    /// the members, and <see cref="IGroupStore.ListMembersAsync"/> returns it. For a group without members, the other reads return it.
     /// </summary>
     public byte[]? PartitionEpochs { get; init; }
 }

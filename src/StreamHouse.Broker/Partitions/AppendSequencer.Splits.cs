@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Producers;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 
@@ -30,6 +31,7 @@ internal sealed partial class AppendSequencer
         }
         if (movedAt > 0)
         {
+            Invariant.Check(splits.IsDue, "A parent takes moved keys only until it has stored its split offset.", services.Latch);
             splits.NoteMovedKey();
         }
         return null;

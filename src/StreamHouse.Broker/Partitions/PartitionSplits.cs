@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Partitions;
@@ -7,7 +8,7 @@ namespace StreamHouse.Broker.Partitions;
 /// What one writer knows of its topic's splits. As a child it is closed or open. As a parent it takes each split's moved keys at first, then refuses
 /// them for now, and at last for ever. Guarded by the partition's lock. See docs/internals/splits.md.
 /// </summary>
-internal sealed class PartitionSplits(int partition, TimeProvider clock)
+internal sealed class PartitionSplits(int partition, TimeProvider clock, FailureLatch latch)
 {
     private bool _wasOpened;
     private long _acceptingSince;
@@ -34,6 +35,7 @@ internal sealed class PartitionSplits(int partition, TimeProvider clock)
     /// <summary>Applies the splits that were read with the lease.</summary>
     public void Take(Lease lease, long logEnd)
     {
+        Invariant.Check(Moved is null && Refused == 0, "A writer takes the splits of its lease before any view.", latch);
         Settled = Refused = lease.Splits!.Children.TakeWhile(s => s.SplitOffset <= lease.EndOffset).LastOrDefault().Partitions;
         Follow(lease.Splits, logEnd);
     }
@@ -43,6 +45,7 @@ internal sealed class PartitionSplits(int partition, TimeProvider clock)
     {
         if (splits.Own is { } own)
         {
+            Invariant.Check(own.Child == partition, "A writer follows the lineage of its own partition.", latch);
             _wasOpened |= own.IsOpen;
             AwaitedParent = _wasOpened ? null : own.Parent;
         }
@@ -60,6 +63,7 @@ internal sealed class PartitionSplits(int partition, TimeProvider clock)
                 (Refused, RefusedFrom) = (split.Partitions, logEnd);
             }
         }
+        Invariant.Check(Settled <= Refused && Refused <= (Moved?.Last ?? 0), "A parent refuses only the keys of splits that it knows.", latch);
     }
 
     /// <summary>Notes that a producer still sends moved keys.</summary>
@@ -79,5 +83,9 @@ internal sealed class PartitionSplits(int partition, TimeProvider clock)
     public void EndCopying(long logEnd) => RefusedFrom = logEnd;
 
     /// <summary>Notes that the metadata has the offsets of all splits up to this one.</summary>
-    public void Settle(int partitions) => Settled = Math.Max(Settled, partitions);
+    public void Settle(int partitions)
+    {
+        Invariant.Check(partitions <= Refused, "A parent refuses moved keys before it stores its split offset.", latch);
+        Settled = Math.Max(Settled, partitions);
+    }
 }

@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Partitions;
@@ -18,7 +19,8 @@ internal sealed partial class PartitionWriter
         {
             lock (_lock)
             {
-                (_splits ??= new PartitionSplits(Partition.Partition, _services.Clock)).Follow(splits.LineageOf(Partition.Partition), _log.End);
+                _splits ??= new PartitionSplits(Partition.Partition, _services.Clock, _services.Latch);
+                _splits.Follow(splits.LineageOf(Partition.Partition), _log.End);
             }
         }
     }
@@ -50,6 +52,7 @@ internal sealed partial class PartitionWriter
     {
         lock (_lock)
         {
+            Invariant.Check(end.Lease.Partition == Partition, "A parent settles only its own split offset.", _services.Latch);
             _splits!.Settle(end.Partitions);
         }
     }
@@ -58,7 +61,7 @@ internal sealed partial class PartitionWriter
     {
         if (lease.Splits is not null)
         {
-            _splits = new PartitionSplits(Partition.Partition, _services.Clock);
+            _splits = new PartitionSplits(Partition.Partition, _services.Clock, _services.Latch);
             _splits.Take(lease, _log.End);
         }
         FollowSplits(topic.Splits);

@@ -102,7 +102,8 @@ internal sealed class SplitAdmin(
         }
     }
 
-    // A stopped application is known by its offsets, and by internal topics that begin with its id. The message hides the id, which needs a right.
+    // A stopped application is known by its offsets, together with its group's mark or with internal topics that begin with its id.
+    // The message hides the id, which needs a right.
     private async Task<string?> FindStreamsAsync(TopicDescription topic, List<StoredMembers> readers, CancellationToken ct)
     {
         string[] internals =
@@ -110,9 +111,11 @@ internal sealed class SplitAdmin(
             .. catalog.All.Select(t => t.Name).Where(
                 name => name.EndsWith("-changelog", StringComparison.Ordinal) || name.EndsWith("-repartition", StringComparison.Ordinal)),
         ];
-        bool isRead = readers.Exists(StoredReaders.IsStreams) || (internals.Length > 0 && (await _groups.ListOffsetsAsync(ct))
-            .Where(offset => offset.Partition.Topic == topic.Id).Select(offset => $"{offset.Group}-").Distinct()
-            .Any(id => Array.Exists(internals, name => name.StartsWith(id, StringComparison.Ordinal))));
-        return isRead ? "Kafka Streams reads it. Its joins and its state need the present number of partitions." : null;
+        HashSet<string> stopped = [.. (await _groups.ListGroupsAsync(ct)).Where(StoredReaders.WasStreams).Select(group => group.Group)];
+        bool isRead = readers.Exists(StoredReaders.IsStreams) || (internals.Length + stopped.Count > 0 && (await _groups.ListOffsetsAsync(ct))
+            .Where(offset => offset.Partition.Topic == topic.Id).Select(offset => offset.Group).Distinct()
+            .Any(id => stopped.Contains(id) || Array.Exists(internals, name => name.StartsWith($"{id}-", StringComparison.Ordinal))));
+        return !isRead ? null : "Kafka Streams reads it. Its joins and its state need the present number of partitions. "
+            + "If the application is gone for good, delete its group.";
     }
 }

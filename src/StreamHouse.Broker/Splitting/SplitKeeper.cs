@@ -25,7 +25,9 @@ internal sealed class SplitKeeper(
 
     public void Start(BackgroundLoops loops)
     {
+        // The writers learn of a split before the catalog does, and a new leader opens its writer after it.
         led.SplitsChanged += _wake.Set;
+        catalog.SplitsChanged += _wake.Set;
         _running = loops.RunAsync(BackgroundLoop.Splits, RunAsync, _stop.Token);
     }
 
@@ -48,11 +50,7 @@ internal sealed class SplitKeeper(
                 isBusy |= await AdvanceAsync(topic, uploading, ct);
             }
             _hurriedAt = uploading;
-            if (await _wake.WaitAsync(isBusy ? BusyInterval : split.Count > 0 ? IdleInterval : Timeout.InfiniteTimeSpan))
-            {
-                // The writers learn of a change a moment before the catalog.
-                await Task.Delay(BusyInterval, clock, ct);
-            }
+            await _wake.WaitAsync(isBusy ? BusyInterval : split.Count > 0 ? IdleInterval : Timeout.InfiniteTimeSpan);
         }
     }
 
@@ -65,6 +63,7 @@ internal sealed class SplitKeeper(
         {
             writer.FollowSplits(topic.Splits);
             SplitStep step = writer.AdvanceSplit(options, out SplitEnd? end);
+            Invariant.Check(end is not null == (step == SplitStep.Storing), "A parent has an offset to store only in its last step.");
             isBusy |= step != SplitStep.None;
             if (step == SplitStep.Uploading)
             {
@@ -102,6 +101,7 @@ internal sealed class SplitKeeper(
     private async Task<TopicDescription> StoreAsync(TopicId topic, Guid holder, List<(PartitionWriter Writer, SplitEnd End)> ready)
     {
         EndedSplits ended = await store.EndSplitsAsync(topic, holder, ready.ConvertAll(one => one.End), CancellationToken.None);
+        Invariant.Check(ended.AreStored.Count == ready.Count, "The metadata answers each end of a parent.");
         foreach (((PartitionWriter writer, SplitEnd end), bool isStored) in ready.Zip(ended.AreStored))
         {
             if (isStored)

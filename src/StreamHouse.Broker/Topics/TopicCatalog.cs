@@ -12,6 +12,9 @@ internal sealed class TopicCatalog(TimeProvider clock) : ITopicCatalog
     private volatile State _state = new(
         ImmutableSortedDictionary.Create<string, TopicDescription>(StringComparer.Ordinal), ImmutableDictionary<TopicId, TopicDescription>.Empty, 0);
 
+    /// <summary>The catalog has a new description of a split topic. Handlers must be short.</summary>
+    public event Action? SplitsChanged;
+
     public long Version => _state.Version;
 
     /// <summary>Live topics in name order.</summary>
@@ -57,6 +60,10 @@ internal sealed class TopicCatalog(TimeProvider clock) : ITopicCatalog
                 byId[topic.Id] = topic;
             }
             _state = new State(byName.ToImmutable(), byId.ToImmutable(), _state.Version + topics.Count);
+        }
+        if (topics.Any(static t => t.Splits is not null))
+        {
+            SplitsChanged?.Invoke();
         }
     }
 

@@ -63,7 +63,8 @@ internal sealed partial class PartitionCursors
     }
 
     // All records of partitions that are added later are newer than the consumer.
-    private static ConsumerStart StartOfAdded(ConsumerStart all) => all.Kind == ConsumerStart.StartKind.Committed ? all : ConsumerStart.Earliest;
+    private static ConsumerStart StartOfAdded(ConsumerStart all) =>
+        all.Kind == ConsumerStart.StartKind.Committed ? ConsumerStart.CommittedOfAdded : ConsumerStart.Earliest;
 
     private void HoldChildrenLocked()
     {

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Google.Protobuf;
 
 namespace StreamHouse.Client.Consumers;
@@ -8,6 +9,9 @@ namespace StreamHouse.Client.Consumers;
 internal sealed class StartResolver(string topic, Admin admin, ConsumerOptions options)
 {
     private const long Unstable = long.MinValue;
+
+    // In place of an offset, the server may say where a child of a split ended when the group joined and had to wait for it.
+    private const string JoinedEndPrefix = "streamhouse.joined.end=";
 
     // Of the first answer in a lookup. If the topic is replaced meanwhile, the older id makes the partitions start again.
     private ByteString? _topicId;
@@ -51,7 +55,7 @@ internal sealed class StartResolver(string topic, Admin admin, ConsumerOptions o
         ConsumerStart.StartKind.Earliest => ListAsync(OffsetSpec.Earliest, partitions, ct),
         ConsumerStart.StartKind.Latest => ListAsync(OffsetSpec.LatestStable, partitions, ct),
         ConsumerStart.StartKind.Time => AtTimeAsync(start.Value, partitions, ct),
-        ConsumerStart.StartKind.Committed => CommittedAsync(partitions, ct),
+        ConsumerStart.StartKind.Committed => CommittedAsync(partitions, start == ConsumerStart.CommittedOfAdded, ct),
         ConsumerStart.StartKind.Offset => Task.FromResult(partitions.ToDictionary(partition => partition, _ => start.Value)),
         _ => throw new InvalidOperationException($"Unknown start {start.Kind}."),
     };
@@ -83,7 +87,7 @@ internal sealed class StartResolver(string topic, Admin admin, ConsumerOptions o
         return offsets;
     }
 
-    private async Task<Dictionary<int, long>> CommittedAsync(List<int> partitions, CancellationToken ct)
+    private async Task<Dictionary<int, long>> CommittedAsync(List<int> partitions, bool areAdded, CancellationToken ct)
     {
         string group = options.Group
             ?? throw new StreamHouseException(
@@ -97,6 +101,11 @@ internal sealed class StartResolver(string topic, Admin admin, ConsumerOptions o
             {
                 offsets[offset.Partition] = offset.Unstable ? Unstable : offset.Offset;
             }
+            else if (options.OffsetReset == OffsetReset.Latest && offset.Metadata.StartsWith(JoinedEndPrefix, StringComparison.Ordinal)
+                && long.TryParse(offset.Metadata.AsSpan(JoinedEndPrefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out long end))
+            {
+                offsets[offset.Partition] = end;
+            }
         }
         List<int> missing = [.. partitions.Where(partition => !offsets.ContainsKey(partition))];
         return missing.Count == 0
@@ -104,7 +113,7 @@ internal sealed class StartResolver(string topic, Admin admin, ConsumerOptions o
             : options.OffsetReset switch
             {
                 OffsetReset.Earliest => await AddAsync(offsets, OffsetSpec.Earliest, missing, ct),
-                OffsetReset.Latest => await AddAsync(offsets, OffsetSpec.LatestStable, missing, ct),
+                OffsetReset.Latest => await AddAsync(offsets, areAdded ? OffsetSpec.Earliest : OffsetSpec.LatestStable, missing, ct),
                 _ => throw new StreamHouseException(
                     StreamHouseErrorCode.OffsetOutOfRange, $"Group {group} has no committed offset for {topic}/{missing[0]}.")
                 {

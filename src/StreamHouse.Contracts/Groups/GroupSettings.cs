@@ -18,6 +18,9 @@ public sealed class GroupSettings
     /// <summary>The heartbeat interval of the consumer protocol, in milliseconds.</summary>
     public const string HeartbeatIntervalName = "consumer.heartbeat.interval.ms";
 
+    /// <summary>Whether a Kafka Streams application may join below a split offset.</summary>
+    public const string UnorderedSplitsName = "streamhouse.split.allow.unordered";
+
     /// <summary>The most values of all groups together. Every server reads all of them after each change of the cluster.</summary>
     public const int ValuesMax = 5000;
 

@@ -104,7 +104,11 @@ internal sealed class OffsetService(IBroker broker)
         }
         HashSet<int> missing = [.. request.Partitions];
         bool all = missing.Count == 0;
-        FetchedOffsets offsets = await FetchedOffsets.ReadAsync(broker, request.Group, null, request.RequireStable, ct);
+
+        // The coordinator returns joined ends only for named partitions. The topic may be one split ahead of this server.
+        List<TopicPartition>? ofSplit = only is { } id && broker.Topics.Find(id) is { Splits: not null } split
+            ? [.. Enumerable.Range(0, 2 * split.Partitions).Select(p => new TopicPartition(id, p))] : null;
+        FetchedOffsets offsets = await FetchedOffsets.ReadAsync(broker, request.Group, ofSplit, request.RequireStable, ct);
         foreach (TopicPartition partition in offsets.Partitions)
         {
             bool asked = (only is null || only == partition.Topic) && (all || missing.Remove(partition.Partition));

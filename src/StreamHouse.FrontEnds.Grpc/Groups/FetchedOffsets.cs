@@ -24,7 +24,11 @@ internal sealed class FetchedOffsets(StableOffsets found)
         IBroker broker, string group, IReadOnlyCollection<TopicPartition>? partitions, bool requiresStable, CancellationToken ct) => new(
         requiresStable
             ? await broker.Transactions.FetchStableOffsetsAsync(group, partitions, ct)
-            : new StableOffsets(await broker.Groups.FetchOffsetsAsync(group, partitions, ct), new HashSet<TopicPartition>()));
+
+            // Only a consumer needs a joined end, and it asks for stable offsets.
+            : new StableOffsets(
+                [.. (await broker.Groups.FetchOffsetsAsync(group, partitions, ct)).Where(o => Contracts.Groups.JoinedEnd.In(o) is null)],
+                new HashSet<TopicPartition>()));
 
     /// <summary>Creates the message for a partition. Its offset is -1 if none is committed.</summary>
     public GroupOffset ToMessage(TopicDescription topic, int partition)

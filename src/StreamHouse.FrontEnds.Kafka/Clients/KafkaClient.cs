@@ -46,6 +46,9 @@ internal sealed class KafkaClient(KafkaEndpoint listener, IPEndPoint remote, IPE
     /// <summary>What the client knows of its topics' partitions.</summary>
     public KnownTopics Topics { get; } = new();
 
+    /// <summary>Null until the client writes to a closed child. Only the reader of requests uses it.</summary>
+    public HeldBatches? Held { get; set; }
+
     /// <summary>The partitions that the client seeks here in vain. Null unless it is librdkafka.</summary>
     public StrayPartitions? Strays =>
         Software?.Librdkafka is null ? null : field ?? LazyInitializer.EnsureInitialized(ref field, () => new(access.Clock));

@@ -9,7 +9,9 @@ internal sealed class KnownTopics
     private const int TopicsMax = 1024;
 
     private readonly Dictionary<TopicId, int> _partitions = [];
+    private readonly Dictionary<TopicId, int> _fetched = [];
     private volatile TopicDescription? _last;
+    private volatile TopicDescription? _lastFetched;
     private volatile bool _isOutdated;
 
     /// <summary>Whether a write has shown that the client lacks the partitions of a split.</summary>
@@ -29,6 +31,26 @@ internal sealed class KnownTopics
             }
         }
         return topic.Splits is null || !_isOutdated;
+    }
+
+    /// <summary>Notes a topic that the client fetches.</summary>
+    /// <returns>False once for each split since its first fetch. An error then makes it read the metadata, so that its group finds the children.</returns>
+    public bool TryFetch(TopicDescription topic)
+    {
+        if (ReferenceEquals(_lastFetched, topic))
+        {
+            return true;
+        }
+        _lastFetched = topic;
+        lock (_partitions)
+        {
+            bool isKnown = _fetched.TryGetValue(topic.Id, out int partitions);
+            if (isKnown || _fetched.Count < TopicsMax)
+            {
+                _fetched[topic.Id] = Math.Max(partitions, topic.Partitions);
+            }
+            return !isKnown || topic.Splits is null || partitions >= topic.Partitions;
+        }
     }
 
     /// <summary>Notes the partitions that a response names.</summary>

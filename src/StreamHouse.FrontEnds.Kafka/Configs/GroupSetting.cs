@@ -49,6 +49,12 @@ internal sealed partial record GroupSetting(string Name, SettingType Type, strin
         Number("share.record.lock.duration.ms", 30_000, 15_000, 60_000),
         Flag("share.renew.acknowledge.enable", true) with { HasBrokerName = false },
         Number("share.session.timeout.ms", 45_000, 45_000, 60_000),
+        Flag(GroupSettings.UnorderedSplitsName, false) with
+        {
+            Effect = "Whether a Kafka Streams application may read a split topic below its split offsets, out of order.",
+            IsHidden = true,
+            HasBrokerName = false,
+        },
         Number("streams.acceptable.recovery.lag", 10_000, 0, long.MaxValue) with { Type = SettingType.Long, IsHidden = true },
         Number("streams.assignment.interval.ms", 1000, 0, 15_000),
         Text("streams.assignor.name", "sticky", "sticky", v => v == "sticky"),

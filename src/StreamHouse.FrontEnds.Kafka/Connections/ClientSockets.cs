@@ -25,6 +25,9 @@ internal abstract class ClientStream(Socket socket) : NetworkStream(socket, owns
     /// <summary>Stops receiving. A pending read returns 0.</summary>
     public abstract void StopReceiving();
 
+    /// <summary>See <see cref="Transport.ReceiveLateAsync"/>.</summary>
+    public abstract ValueTask<int> ReceiveLateAsync(Memory<byte> buffer);
+
     /// <summary>Closes the socket. Pending calls fail.</summary>
     public virtual void Abort() => Socket.Dispose();
 }

@@ -26,6 +26,8 @@ internal sealed class KafkaConnection
     private RequestMemory _memory;
     private long _lastActive;
     private long _receivingSince;
+    private long _finishedAt;
+    private volatile bool _isFinished;
     private volatile bool _closed;
     private volatile bool _ending;
     private volatile bool _waitsForServer;
@@ -61,7 +63,11 @@ internal sealed class KafkaConnection
         }
         catch (Exception e) when (e is SocketException or IOException or ObjectDisposedException)
         {
-            Abort();
+            // TLS fails if the server stops reading in the middle of a record. The responses are still due.
+            if (!_ending)
+            {
+                Abort();
+            }
         }
         catch (Exception e)
         {
@@ -73,6 +79,9 @@ internal sealed class KafkaConnection
 
     /// <summary>Whether the connection is closed.</summary>
     public bool IsClosed => _closed;
+
+    /// <summary>Whether all responses are sent, and the server only waits for the client to close.</summary>
+    public bool IsFinished => _isFinished;
 
     /// <summary>Records that bytes were sent or received.</summary>
     public void NoteActivity() => Volatile.Write(ref _lastActive, _services.Clock.GetTimestamp());
@@ -88,7 +97,7 @@ internal sealed class KafkaConnection
         }
     }
 
-    /// <summary>Stops reading, completes the requests in progress, then closes.</summary>
+    /// <summary>Stops reading, completes the requests in progress, and closes when the client has their responses.</summary>
     public void End()
     {
         _ending = true;
@@ -116,6 +125,14 @@ internal sealed class KafkaConnection
             // Its last transfer ends soon. The connection must not be reported a second time.
             return null;
         }
+        if (_isFinished)
+        {
+            if (IsQuiet(now) || _services.Clock.GetElapsedTime(_finishedAt, now) > _services.Options.TransferTimeout)
+            {
+                Abort();
+            }
+            return null;
+        }
         if (_replies.Count == 0 && !_waitsForServer && Client.Login.IsOverdue(Volatile.Read(ref _lastActive), now))
         {
             return new ConnectionTimeout("The client did not take the next step of its login in time (Security:LoginTimeout).", IsIdle: false);
@@ -141,6 +158,8 @@ internal sealed class KafkaConnection
             ? new ConnectionTimeout("It was idle.", IsIdle: true)
             : null;
     }
+
+    private bool IsQuiet(long now) => _services.Clock.GetElapsedTime(Volatile.Read(ref _lastActive), now) > Linger.QuietTime;
 
     private async Task ReadAsync()
     {
@@ -325,15 +344,22 @@ internal sealed class KafkaConnection
     private async Task FinishAsync()
     {
         Volatile.Write(ref _receivingSince, 0);
+        Linger linger = new(this, _transport, _frames.HasBytes);
         _frames.Drop();
         Client.End();
         _writer.Pump();
         await _replies.WaitUntilDrainedAsync();
+        _finishedAt = _services.Clock.GetTimestamp();
+        _isFinished = true;
         try
         {
-            if (!_closed)
+            if (_writer.IsOpen)
             {
                 await _transport.FinishAsync();
+            }
+            if (!_closed && _writer.HasReader && !IsQuiet(_finishedAt))
+            {
+                await linger.WaitAsync(Client.Stopping);
             }
         }
         catch (Exception e) when (e is SocketException or IOException or ObjectDisposedException)

@@ -37,7 +37,9 @@ internal sealed class PlainTransport(PolledSocket socket) : Transport
         return sent == piece.Count ? ValueTask.CompletedTask : SendManyAsync(pieces, Math.Max(0, sent));
     }
 
-    public override void StopReceiving() => Shutdown(socket.Socket, SocketShutdown.Receive);
+    public override void StopReceiving() => socket.StopReceiving();
+
+    public override ValueTask<int> ReceiveLateAsync(Memory<byte> buffer) => socket.ReceiveLateAsync(buffer);
 
     public override ValueTask FinishAsync()
     {

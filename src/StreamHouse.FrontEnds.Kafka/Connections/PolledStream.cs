@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using StreamHouse.FrontEnds.Kafka.Polling;
 
 namespace StreamHouse.FrontEnds.Kafka.Connections;
@@ -11,7 +10,9 @@ internal sealed class PolledStream(PolledSocket polled) : ClientStream(polled.So
 
     private long _readsInTurn;
 
-    public override void StopReceiving() => Transport.Shutdown(Socket, SocketShutdown.Receive);
+    public override void StopReceiving() => polled.StopReceiving();
+
+    public override ValueTask<int> ReceiveLateAsync(Memory<byte> buffer) => polled.ReceiveLateAsync(buffer);
 
     public override void Abort() => polled.Dispose();
 

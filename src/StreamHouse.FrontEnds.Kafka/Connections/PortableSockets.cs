@@ -28,6 +28,8 @@ internal sealed class PortableSockets : ClientSockets
         // The reader must not resume on the caller's thread, which may be ending many connections.
         public override void StopReceiving() => _ = _stopped.CancelAsync();
 
+        public override ValueTask<int> ReceiveLateAsync(Memory<byte> buffer) => Socket.ReceiveAsync(buffer, CancellationToken.None);
+
         // Only the handshake of TLS passes a token. It ends before the connection can be stopped.
         public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
             cancellationToken.CanBeCanceled ? base.ReadAsync(buffer, cancellationToken) : ReadUntilStoppedAsync(buffer);
@@ -80,6 +82,8 @@ internal sealed class PortableSockets : ClientSockets
         }
 
         public override void StopReceiving() => stream.StopReceiving();
+
+        public override ValueTask<int> ReceiveLateAsync(Memory<byte> buffer) => stream.ReceiveLateAsync(buffer);
 
         public override ValueTask FinishAsync()
         {

@@ -29,6 +29,10 @@ internal sealed class ReplyWriter
 
     // Whether a taken reply closes the connection, so that the current send is the last.
     private bool _isLastSend;
+    private bool _isShut;
+    private bool _hasAnswered;
+    private bool _hasAcknowledged;
+    private bool _hasUnansweredBatches;
 
     public ReplyWriter(KafkaConnection connection, Transport transport, ReplyQueue replies, KafkaServices services)
     {
@@ -42,6 +46,12 @@ internal sealed class ReplyWriter
 
     /// <summary>A cached delegate of <see cref="Pump"/>.</summary>
     public Action Pumping { get; }
+
+    /// <summary>Whether responses can still be sent.</summary>
+    public bool IsOpen => !_isShut && !_connection.IsClosed;
+
+    /// <summary>Whether the client may still read responses. A producer with acks=0 may never read, and notices a close only by its reset.</summary>
+    public bool HasReader => _hasAcknowledged || (_hasAnswered && !_hasUnansweredBatches);
 
     /// <summary>Timestamp since which the client has not received any of the bytes being sent; 0 if nothing is being sent.</summary>
     public long SendingSince => Volatile.Read(ref _sendingSince);
@@ -81,7 +91,7 @@ internal sealed class ReplyWriter
             }
             try
             {
-                if (!_connection.IsClosed && _output.Bytes > 0)
+                if (IsOpen && _output.Bytes > 0)
                 {
                     _output.Seal();
                     long now = _services.Clock.GetTimestamp();
@@ -91,10 +101,16 @@ internal sealed class ReplyWriter
                     await _transport.SendAsync(_output).ConfigureAwait(false);
                     _services.Metrics.Sent(_output.Bytes);
                 }
-                if (_isLastSend && !_connection.IsClosed)
+                if (_isLastSend && IsOpen)
                 {
+                    _isShut = true;
                     await _transport.FinishAsync().ConfigureAwait(false);
-                    _connection.Abort();
+                    _connection.End();
+                    _connection.Client.Close();
+                    if (!HasReader)
+                    {
+                        _connection.Abort();
+                    }
                 }
             }
             catch (Exception e)
@@ -109,7 +125,7 @@ internal sealed class ReplyWriter
             Volatile.Write(ref _startedAt, 0);
             _connection.NoteActivity();
             _output.Clear();
-            last = _connection.IsClosed ? null : _sending[^1];
+            last = IsOpen ? _sending[^1] : null;
             ReleaseSent();
         }
     }
@@ -125,12 +141,12 @@ internal sealed class ReplyWriter
         do
         {
             _sending.Add(reply);
-            if (!_connection.IsClosed)
+            if (IsOpen)
             {
                 Write(reply);
             }
         }
-        while (_output.Bytes < BytesPerSend && (!_isLastSend || _connection.IsClosed)
+        while (_output.Bytes < BytesPerSend && (!_isLastSend || !IsOpen)
             && (!SyncingThread.IsCurrent || _replies.PeekReady() is { IsBrief: true }) && _replies.TryTake(last: false, out reply));
         return true;
     }
@@ -150,7 +166,11 @@ internal sealed class ReplyWriter
                 pace.Charge(QuotaKind.Mutations, 0);
             }
             reply.ThrottleTimeMs = pace.ThrottleTimeMs;
-            if (reply.Write(_output) == ReplyKind.Close)
+            ReplyKind kind = reply.Write(_output);
+            _hasAnswered |= kind == ReplyKind.Answer;
+            _hasAcknowledged |= kind == ReplyKind.Answer && reply.Api == ApiKey.Produce;
+            _hasUnansweredBatches |= kind != ReplyKind.Answer && reply.Api == ApiKey.Produce;
+            if (kind == ReplyKind.Close)
             {
                 _isLastSend = true;
                 _connection.ReadNoMore(reply.ExplainClose());

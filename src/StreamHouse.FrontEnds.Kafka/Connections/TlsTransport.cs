@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using StreamHouse.FrontEnds.Kafka.Polling;
 using StreamHouse.FrontEnds.Kafka.Replies;
@@ -53,7 +54,13 @@ internal sealed class TlsTransport(ClientStream connection, SslStream stream) : 
 
     public override void StopReceiving() => connection.StopReceiving();
 
-    public override async ValueTask FinishAsync() => await stream.ShutdownAsync();
+    public override ValueTask<int> ReceiveLateAsync(Memory<byte> buffer) => connection.ReceiveLateAsync(buffer);
+
+    public override async ValueTask FinishAsync()
+    {
+        await stream.ShutdownAsync();
+        Shutdown(connection.Socket, SocketShutdown.Send);
+    }
 
     // Dispose the socket, not the stream. The stream must not be disposed during a read, and garbage collection suffices for it.
     public override void Dispose() => connection.Abort();

@@ -34,6 +34,9 @@ internal abstract class Transport : IDisposable
     /// <summary>Stops receiving. A pending receive returns 0.</summary>
     public abstract void StopReceiving();
 
+    /// <summary>Receives raw bytes, also after <see cref="StopReceiving"/>. Returns 0 if the client will send no more.</summary>
+    public abstract ValueTask<int> ReceiveLateAsync(Memory<byte> buffer);
+
     /// <summary>Tells the client that no more data follows.</summary>
     public abstract ValueTask FinishAsync();
 

@@ -84,12 +84,15 @@ internal sealed class FetchApi(
         FetchOutcome outcome = new(new KafkaErrorCode[plan.Partitions.Length], null);
         List<FetchPartition> wanted = new(plan.Partitions.Length);
         bool isFromThisZone = limits.Rack.Length > 0 && directory.IsIn(limits.Rack);
-        if (!Resolve(plan.Partitions, fetch, outcome.Errors, wanted) && isFromThisZone)
+
+        // Mirrors follow splits by themselves.
+        KnownTopics? known = limits.IsFromReplica || client.Id == LinkFacts.ClientId ? null : client.Topics;
+        if (!Resolve(plan.Partitions, fetch, known, outcome.Errors, wanted) && isFromThisZone)
         {
             // The leader has sent the client here, and may know a new topic earlier than this server.
             await broker.ReadTopicsAsync();
             wanted.Clear();
-            Resolve(plan.Partitions, fetch, outcome.Errors, wanted);
+            Resolve(plan.Partitions, fetch, known, outcome.Errors, wanted);
         }
         if (FetchDetours.NamesEpochs(plan.Partitions) && broker.Cluster.HasHolders())
         {
@@ -236,7 +239,7 @@ internal sealed class FetchApi(
     }
 
     // False if a topic is unknown.
-    private bool Resolve(FetchTarget[] targets, CheckedFetch fetch, KafkaErrorCode[] errors, List<FetchPartition> wanted)
+    private bool Resolve(FetchTarget[] targets, CheckedFetch fetch, KnownTopics? known, KafkaErrorCode[] errors, List<FetchPartition> wanted)
     {
         bool areKnown = true;
         string name = "";
@@ -260,6 +263,11 @@ internal sealed class FetchApi(
             }
             state.WasFound |= found is not null;
             areKnown &= found is not null;
+            if (found is not null && known?.TryFetch(found) == false)
+            {
+                errors[i] = KafkaErrorCode.NotLeaderOrFollower;
+                continue;
+            }
 
             // The engine would answer at once to a missing partition, and a client that does not know of the change yet would ask without a pause.
             if (found is not null && key.Partition >= 0 && key.Partition < found.Partitions)

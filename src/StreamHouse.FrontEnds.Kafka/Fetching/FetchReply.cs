@@ -271,8 +271,9 @@ internal sealed class FetchReply : PendingReply
         {
             if (_outcome.Errors[i] != KafkaErrorCode.None)
             {
-                return _outcome.Errors[i] == KafkaErrorCode.TopicAuthorizationFailed
-                    ? BrokerErrorCode.TopicNotAuthorized : BrokerErrorCode.UnknownTopic;
+                return _outcome.Errors[i] == KafkaErrorCode.TopicAuthorizationFailed ? BrokerErrorCode.TopicNotAuthorized
+                    : _outcome.Errors[i] == KafkaErrorCode.NotLeaderOrFollower ? BrokerErrorCode.NotLeader
+                    : BrokerErrorCode.UnknownTopic;
             }
             if (fetched[i] is { Error: not BrokerErrorCode.None } failed)
             {

@@ -17,11 +17,13 @@ namespace StreamHouse.FrontEnds.Kafka.Groups;
 /// Returns committed offsets: of one group up to version 7, of several from version 8. Partitions without a committed offset, and unknown names of
 /// topics, have offset -1 and no error. If the client requires stable offsets, those that a transaction may still change have an error.
 /// </summary>
-internal sealed class OffsetFetchHandler(IBroker broker) : IKafkaHandler<OffsetFetchRequest, Response>
+internal sealed class OffsetFetchHandler(IBroker broker, TimeProvider clock) : IKafkaHandler<OffsetFetchRequest, Response>
 {
     private const short SeveralVersion = 8;
     private const short WholeErrorVersion = 2;
     private const short TopicIdVersion = 10;
+
+    private readonly PromisedEnds _promises = new(broker, clock);
 
     public async ValueTask<Response> HandleAsync(OffsetFetchRequest request, KafkaCall call)
     {
@@ -115,6 +117,10 @@ internal sealed class OffsetFetchHandler(IBroker broker) : IKafkaHandler<OffsetF
             StableOffsets offsets = requiresStable
                 ? await broker.Transactions.FetchStableOffsetsAsync(asked.GroupId, partitions, call.Client.Closed)
                 : new(await broker.Groups.FetchOffsetsAsync(asked.GroupId, partitions, call.Client.Closed), FrozenSet<TopicPartition>.Empty);
+            if (offsets.Offsets.Any(o => JoinedEnd.In(o) is not null) && call.Caller.May(Right.UseGroup, asked.GroupId))
+            {
+                await _promises.MakeAsync(asked.GroupId, call.ClientId, offsets.Offsets);
+            }
             return new Response.Group
             {
                 GroupId = asked.GroupId,
@@ -160,7 +166,7 @@ internal sealed class OffsetFetchHandler(IBroker broker) : IKafkaHandler<OffsetF
 
     private Response.GroupTopic[] Wanted(OffsetFetchRequest.GroupTopic[] topics, bool hasIds, StableOffsets offsets, Caller caller)
     {
-        var byPartition = offsets.Offsets.ToDictionary(o => o.Partition);
+        var byPartition = offsets.Offsets.Where(o => JoinedEnd.In(o) is null).ToDictionary(o => o.Partition);
         return [.. topics.Select(t =>
         {
             (TopicDescription? topic, KafkaErrorCode error) =

@@ -13,26 +13,36 @@ internal sealed class ClientDismissal(Func<bool> hasSteppedAside, TimeProvider c
     // When each connection was first seen. Null while the server is in service.
     private Dictionary<KafkaConnection, long>? _visitors;
 
+    // They have until the next sweep to send their responses.
+    private HashSet<KafkaConnection> _ended = [];
+
     /// <summary>Closes the connections that may stay no longer. One caller calls it periodically.</summary>
     public void Sweep(ConnectionTable table, long now)
     {
         if (!hasSteppedAside())
         {
             _visitors = null;
+            _ended.Clear();
             return;
         }
         Dictionary<KafkaConnection, long> staying = [];
+        HashSet<KafkaConnection> ended = [];
         foreach (KafkaConnection connection in table.Connections)
         {
-            if (_visitors?.GetValueOrDefault(connection, now) is { } since && clock.GetElapsedTime(since, now) < StayMax)
+            if (!_ended.Contains(connection) && _visitors?.GetValueOrDefault(connection, now) is { } since && clock.GetElapsedTime(since, now) < StayMax)
             {
                 staying.Add(connection, since);
             }
-            else
+            else if (_ended.Contains(connection) && !connection.IsFinished)
             {
                 connection.Abort();
             }
+            else
+            {
+                ended.Add(connection);
+                connection.End();
+            }
         }
-        _visitors = staying;
+        (_visitors, _ended) = (staying, ended);
     }
 }

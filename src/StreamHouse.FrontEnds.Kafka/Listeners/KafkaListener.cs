@@ -322,13 +322,16 @@ internal sealed class KafkaListener : IAsyncDisposable
                 if (timeout.IsIdle)
                 {
                     _services.Log.Rejected(connection.Client.Remote, timeout.Reason);
+
+                    // A request may begin at this very moment.
+                    connection.End();
                 }
                 else
                 {
                     _services.Metrics.Rejected();
                     _services.Faults.Report(connection.Client, timeout.Reason);
+                    connection.Abort();
                 }
-                connection.Abort();
             }
         }
         catch (Exception e)

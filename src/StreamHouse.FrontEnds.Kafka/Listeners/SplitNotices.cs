@@ -42,6 +42,11 @@ internal sealed class SplitNotices(ITopicCatalog topics, TimeProvider clock)
         foreach (KafkaConnection connection in table.Connections)
         {
             KafkaClient client = connection.Client;
+            if (client.Software is { IsFranzGo: true })
+            {
+                // A lost connection tells it nothing. Its next batch gets a refusal on this one.
+                continue;
+            }
             bool keepsMetadata = client.Software?.Librdkafka is { } release && release < RefreshingLibrdkafka;
             if ((client.Topics.IsOutdated && !keepsMetadata) || client.Topics.LackAny(recent, hasNews))
             {

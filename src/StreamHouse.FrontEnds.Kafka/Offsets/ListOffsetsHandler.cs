@@ -5,6 +5,7 @@ using StreamHouse.FrontEnds.Kafka.Dispatch;
 using StreamHouse.FrontEnds.Kafka.Metadata;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
+using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security.Rights;
 
 namespace StreamHouse.FrontEnds.Kafka.Offsets;
@@ -13,13 +14,16 @@ namespace StreamHouse.FrontEnds.Kafka.Offsets;
 /// Finds offsets by timestamp, or by a special value for a position in the log. For a reader of committed records, the log ends at the last
 /// stable offset.
 /// </summary>
-internal sealed class ListOffsetsHandler(IBroker broker, KafkaOptions options) : IKafkaHandler<ListOffsetsRequest, ListOffsetsResponse>
+internal sealed class ListOffsetsHandler(IBroker broker, KafkaOptions options, TimeProvider clock)
+    : IKafkaHandler<ListOffsetsRequest, ListOffsetsResponse>
 {
     // The replica id with which tools ask a follower.
     private const int DebuggingReplica = -2;
 
     private const sbyte ReadCommitted = 1;
     private const long FirstPendingUpload = -6;
+
+    private readonly PromisedEnds _promises = new(broker, clock);
 
     public async ValueTask<ListOffsetsResponse> HandleAsync(ListOffsetsRequest request, KafkaCall call)
     {
@@ -45,6 +49,7 @@ internal sealed class ListOffsetsHandler(IBroker broker, KafkaOptions options) :
         OffsetPatience patience = new();
         ListOffsetsResponse.Partition[] found = await PartitionQuestions.AnswerAsync(
             questions, q => FindAsync(q, request, patience, call), call.Client.Closed);
+        await KeepPromisesAsync(questions, found, call.ClientId);
         return new ListOffsetsResponse
         {
             Topics = [.. questions.Zip(found).GroupBy(a => a.First.Name, a => a.Second).Select(t => new ListOffsetsResponse.Topic
@@ -64,6 +69,38 @@ internal sealed class ListOffsetsHandler(IBroker broker, KafkaOptions options) :
 
     private static ListOffsetsResponse.Partition Failed(int partition, KafkaErrorCode error) =>
         new() { PartitionIndex = partition, ErrorCode = error };
+
+    // A member that resets to the start needs no promise, so its question removes it too.
+    private async ValueTask KeepPromisesAsync(List<Question> questions, ListOffsetsResponse.Partition[] found, string? clientId)
+    {
+        Dictionary<TopicPartition, int> places = [];
+        for (int i = 0; i < found.Length; i++)
+        {
+            if (questions[i] is { Timestamp: -1 or -2, Topic: { } topic } asked && found[i].ErrorCode == KafkaErrorCode.None
+                && broker.Topics.Find(topic)?.Splits?.Of(asked.Partition) is not null)
+            {
+                places[new TopicPartition(topic, asked.Partition)] = i;
+            }
+        }
+        try
+        {
+            foreach ((TopicPartition child, long end) in await _promises.TakeAsync([.. places.Keys], clientId))
+            {
+                int at = places[child];
+                if (questions[at].Timestamp == -1 && end < found[at].Offset)
+                {
+                    found[at].Offset = Math.Max(end, (await broker.Partitions.ReadAsync([child], CancellationToken.None))[0].LogStartOffset);
+                }
+            }
+        }
+        catch (BrokerException e)
+        {
+            foreach ((TopicPartition child, int at) in places)
+            {
+                found[at] = Failed(child.Partition, KafkaErrors.OfOffsetSearch(e.Code));
+            }
+        }
+    }
 
     private async ValueTask<ListOffsetsResponse.Partition> FindAsync(
         Question asked, ListOffsetsRequest request, OffsetPatience patience, KafkaCall call)

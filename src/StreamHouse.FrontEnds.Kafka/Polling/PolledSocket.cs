@@ -14,6 +14,7 @@ internal sealed class PolledSocket : IDisposable
     private readonly Readiness _readable = new();
     private readonly Readiness _writable = new();
     private bool _isWatched;
+    private volatile bool _isStopped;
     private int _disposed;
 
     /// <param name="socket">The socket, which this instance owns from now on.</param>
@@ -55,12 +56,33 @@ internal sealed class PolledSocket : IDisposable
     public int TryReceive(Span<byte> buffer)
     {
         _readable.Tried();
-        int received = SocketCalls.Receive(_handle, buffer);
+        int received = _isStopped && Volatile.Read(ref _disposed) == 0 ? 0 : SocketCalls.Receive(_handle, buffer);
         if (received == buffer.Length || received == 0)
         {
             _readable.Set();
         }
         return received;
+    }
+
+    /// <summary>Makes <see cref="TryReceive"/> return 0. A shutdown would make the kernel reset the connection when more data arrives.</summary>
+    public void StopReceiving()
+    {
+        _isStopped = true;
+        _readable.Signal(mayRun: false);
+    }
+
+    /// <summary>Receives at least one byte, also after <see cref="StopReceiving"/>. Returns 0 if the client will send no more.</summary>
+    public async ValueTask<int> ReceiveLateAsync(Memory<byte> buffer)
+    {
+        while (true)
+        {
+            _readable.Tried();
+            if (SocketCalls.Receive(_handle, buffer.Span) is >= 0 and int received)
+            {
+                return received;
+            }
+            await WaitReadableOnPoolAsync().ConfigureAwait(false);
+        }
     }
 
     /// <summary>Sends as much as the socket accepts without waiting.</summary>

@@ -4,6 +4,7 @@ using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Kafka.Clients;
 using StreamHouse.FrontEnds.Kafka.Dispatch;
 using StreamHouse.FrontEnds.Kafka.Metadata;
 using StreamHouse.FrontEnds.Kafka.Replies;
@@ -29,6 +30,7 @@ internal sealed class ProduceApi(IBroker broker, BrokerDirectory directory, Fron
     private const int ShortExpandedBytesMax = 2 << 20;
 
     private readonly ConcurrentBag<ProduceRequestView> _views = [];
+    private readonly SplitWrites _splits = new(broker, clock);
 
     public override PendingReply Begin(in RequestFrame frame) => Begin(frame, mustBeShort: false)!;
 
@@ -43,7 +45,7 @@ internal sealed class ProduceApi(IBroker broker, BrokerDirectory directory, Fron
         KafkaReader reader = new(frame.Body);
         request.Read(ref reader, frame.Header.ApiVersion);
         request.JoinRepeated();
-        if (mustBeShort && MayTakeLong(frame.Body, request))
+        if (mustBeShort && MayTakeLong(frame.Body, request, frame.Client))
         {
             _views.Add(request);
             return null;
@@ -62,7 +64,7 @@ internal sealed class ProduceApi(IBroker broker, BrokerDirectory directory, Fron
     }
 
     // A compressed batch may grow ten thousandfold, and all of it is checked. Compressing for a topic, and parsing schemas, take long too.
-    private bool MayTakeLong(ReadOnlySpan<byte> body, ProduceRequestView request)
+    private bool MayTakeLong(ReadOnlySpan<byte> body, ProduceRequestView request, KafkaClient client)
     {
         long bytes = 0;
         foreach (ref readonly ProducePartitionView partition in request.Partitions)
@@ -75,8 +77,9 @@ internal sealed class ProduceApi(IBroker broker, BrokerDirectory directory, Fron
         }
         foreach (ref readonly ProduceTopicView topic in request.Topics)
         {
-            if (Find(topic)?.Config is { } config
-                && (config.Compression is not (null or CompressionCodec.None) || config.KeySchemas.NeedsParsing || config.ValueSchemas.NeedsParsing))
+            if (Find(topic) is { Config: var config } found
+                && (config.Compression is not (null or CompressionCodec.None) || config.KeySchemas.NeedsParsing || config.ValueSchemas.NeedsParsing
+                    || _splits.MayTakeLong(client, found)))
             {
                 return true;
             }
@@ -157,7 +160,7 @@ internal sealed class ProduceApi(IBroker broker, BrokerDirectory directory, Fron
                         ? wrong : (KafkaErrorCode.UnknownTopicOrPartition, $"Topic '{found.Name}' has no partition {partition.Index}.");
                     reply.Refuse(next++, code, message);
                 }
-                else if (!frame.Client.Topics.TryWrite(found) && request.Acks != 0)
+                else if (_splits.MustTell(frame.Client, found, partition.Index, RecordsOf(frame.Body, partition)[..bytes]) && request.Acks != 0)
                 {
                     // Every client reads the metadata after this error. It resends the batch on a new connection.
                     reply.Refuse(next++, KafkaErrorCode.NotLeaderOrFollower, $"Topic '{found.Name}' was split. Refresh the metadata, and retry.");
@@ -168,7 +171,9 @@ internal sealed class ProduceApi(IBroker broker, BrokerDirectory directory, Fron
                     zones.Received(found.Id, clientZone, bytes);
                     TopicPartition target = new(found.Id, partition.Index);
                     BufferSlice batch = frame.Bytes.Slice(frame.BodyAt + partition.RecordsPosition, bytes);
-                    reply.Wait(next++, target, produce.Append(partition.Index, batch, (Acks)request.Acks));
+                    reply.Wait(next++, target, found.Splits is null
+                        ? produce.Append(partition.Index, batch, (Acks)request.Acks)
+                        : _splits.Append(frame.Client, produce, partition.Index, batch, (Acks)request.Acks, request.TimeoutMs));
                 }
             }
         }

@@ -10,7 +10,7 @@ internal static class GroupSql
 {
     private const string Groups =
         """
-        SELECT k.group_id, c.generation, c.protocol_type, c.emptied_at
+        SELECT k.group_id, c.generation, c.protocol_type, c.emptied_at, CASE WHEN c.membership IS NULL THEN c.partition_epochs END
           FROM (SELECT group_id FROM consumer_groups UNION SELECT group_id FROM group_offsets UNION SELECT group_id FROM staged_offsets) k
           LEFT JOIN consumer_groups c ON c.group_id = k.group_id
         """;
@@ -185,5 +185,8 @@ internal static class GroupSql
 
     private static StoredGroup Map(SqlRow row) => new(
         row.Text(0), row.IsNull(1) ? 0 : row.Int(1), row.TextOrNull(2) ?? "",
-        row.IsNull(3) ? null : DateTimeOffset.FromUnixTimeMilliseconds(row.Long(3)));
+        row.IsNull(3) ? null : DateTimeOffset.FromUnixTimeMilliseconds(row.Long(3)))
+    {
+        PartitionEpochs = row.IsNull(4) ? null : row.Bytes(4),
+    };
 }

@@ -97,6 +97,8 @@ public sealed class KafkaConnectionTests
 
         public override ValueTask SendAsync(ReplyBuffer pieces) => default;
 
+        public override ValueTask<int> ReceiveLateAsync(Memory<byte> buffer) => new(0);
+
         public override void StopReceiving()
         {
         }
@@ -139,6 +141,8 @@ public sealed class KafkaConnectionTests
             Sending.SetResult();
             return new(_end.Task);
         }
+
+        public override ValueTask<int> ReceiveLateAsync(Memory<byte> buffer) => new(0);
 
         public override void StopReceiving()
         {

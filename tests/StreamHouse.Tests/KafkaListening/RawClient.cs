@@ -127,14 +127,15 @@ internal sealed class RawClient : IDisposable
         return frame;
     }
 
-    /// <summary>Waits until the server has closed or reset the connection.</summary>
+    /// <summary>Waits until the server has closed or reset the connection. Then it closes its own side, as clients do.</summary>
     public async Task ShouldBeClosedAsync()
     {
         try
         {
             (await ReceiveFrameAsync()).ShouldBeNull("the server answered instead of closing the connection");
+            FinishSending();
         }
-        catch (IOException)
+        catch (Exception e) when (e is IOException or SocketException)
         {
             // A reset also closes the connection.
         }

@@ -60,6 +60,27 @@ public sealed class TlsTests : IDisposable
     }
 
     [Fact]
+    public async Task A_stop_in_the_middle_of_a_record_still_acknowledges_a_stored_batch()
+    {
+        await using ListenerRig rig = await ListenerRig.StartAsync(null, null, ListenerRig.Loopback("internal", tls: CreateTls()));
+        await rig.CreateTopicAsync();
+        using RawClient client = await RawClient.ConnectAsync(rig.Endpoint, SecureAsync);
+        rig.Engine.Log.Close();
+        await client.BeginAsync(RawClient.Produce("t", Engine.EngineRig.Batch(["a"]), 1));
+        client.Socket.Send([23, 3, 3, 1, 0, 1]);
+        using RawClient idle = await RawClient.ConnectAsync(rig.Endpoint, SecureAsync);
+        await idle.CallAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0);
+
+        Task stopping = rig.Listener.StopAsync(CancellationToken.None);
+        await idle.ShouldBeClosedAsync();
+        rig.Engine.Log.Open();
+
+        (await client.ReceiveAsync<ProduceResponse>(9)).CorrelationId.ShouldBe(1);
+        await client.ShouldBeClosedAsync();
+        await stopping.WaitAsync(Eventually.Limit, Ct);
+    }
+
+    [Fact]
     public async Task A_stop_answers_a_waiting_fetch_and_ends_handshakes_and_half_sent_records()
     {
         await using ListenerRig rig = await ListenerRig.StartAsync(null, null, ListenerRig.Loopback("internal", tls: CreateTls()));

@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
@@ -56,6 +57,17 @@ public sealed class SplitAppendTests : SplitRig
             }
             refused.ShouldBe(partition switch { 1 => [4, 7, 10], 4 => [10], _ => [] });
         }
+    }
+
+    [Fact]
+    public async Task Split_ends_however_late_the_catalog_learns_of_it()
+    {
+        await Rig.CreateTopicAsync();
+
+        ((TopicCatalog)Broker.Topics).Put(await Rig.Store.BeginSplitAsync(new(Topic.Id, 1, KeyHash.Murmur2, null, []), Ct));
+
+        await UntilOpenAsync();
+        Topic.Splits!.Of(1)!.Value.SplitOffset.ShouldBe(0);
     }
 
     [Fact]

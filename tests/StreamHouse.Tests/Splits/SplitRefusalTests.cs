@@ -75,7 +75,7 @@ public sealed class SplitRefusalTests : SplitRig
     }
 
     [Fact]
-    public async Task Kafka_Streams_is_found_by_its_members_or_by_its_offsets_and_internal_topics()
+    public async Task Kafka_Streams_is_found_by_its_members_by_its_stopped_group_or_by_its_internal_topics()
     {
         await Rig.CreateTopicAsync();
         JoinRequest join = new()
@@ -89,6 +89,10 @@ public sealed class SplitRefusalTests : SplitRig
         await RefusedAsync(KeyHash.Murmur2, "Kafka Streams reads it");
         await Broker.Groups.CommitOffsetsAsync("app", me, [new OffsetCommit(new(Topic.Id, 0), 0)], Ct);
         await Broker.Groups.LeaveAsync("app", [new LeavingMember(me.MemberId)], Ct);
+        await RestartAsync(Quick);
+        await RefusedAsync(KeyHash.Murmur2, "Kafka Streams reads it");
+        await Broker.Groups.DeleteGroupsAsync(["app"], Ct);
+        await Broker.Groups.CommitOffsetsAsync("app", null, [new OffsetCommit(new(Topic.Id, 0), 0)], Ct);
         await Broker.Splits.SplitAsync(Topic.Id, KeyHash.Murmur2, dryRun: true, Ct);
 
         await Rig.CreateTopicAsync("app-counts-changelog");

@@ -70,6 +70,59 @@ public sealed class WaitingChildTests : SplitRig
         await UntilAssignedAsync(isClassic: false, 0, 1, 2, 3);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Offset_that_a_split_gave_is_no_commit_of_the_group(bool isClassic)
+    {
+        await RestartAsync(Quick with { FirstCommitWait = TimeSpan.Zero });
+        await Rig.CreateTopicAsync();
+        await StepAsync(isClassic);
+        await SplitAsync();
+        await AppendAsync(1, KeyOf(3, 4));
+
+        await SplitAsync();
+
+        await UntilAssignedAsync(isClassic, 0, 1, 2, 3);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task New_group_learns_where_a_waiting_child_ended_when_it_joined(bool isClassic)
+    {
+        await SplitTwiceAsync();
+        (await StepAsync(isClassic)).ShouldBe([0]);
+        await AppendAsync(1, KeyOf(1, 4));
+        await CommitAsync(_me, (0, 3));
+        await UntilAssignedAsync(isClassic, 0, 1, 2);
+
+        (await Broker.Groups.FetchOffsetsAsync("g", [new(Topic.Id, 1), new(Topic.Id, 2)], Ct)).Select(JoinedEnd.In).ShouldBe([1, 0]);
+        (await Broker.Groups.FetchOffsetsAsync("g", null, Ct)).Count.ShouldBe(1);
+        await CommitAsync(_me, (1, 2));
+        (await Broker.Groups.FetchOffsetsAsync("g", [new(Topic.Id, 1)], Ct)).Single().Offset.ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task Kafka_Streams_joins_only_beyond_the_split_offsets_unless_its_group_allows_disorder()
+    {
+        await SplitTwiceAsync();
+        JoinRequest join = new()
+        {
+            Group = "g", SessionTimeout = TimeSpan.FromMinutes(5), RebalanceTimeout = TimeSpan.FromMinutes(5), ProtocolType = "consumer",
+            Protocols = [new GroupProtocol("stream", ConsumerProtocol.WriteSubscription(["t"]))],
+        };
+
+        JoinResult refused = await Broker.Groups.JoinAsync(join, Ct);
+
+        refused.Error.ShouldBe(BrokerErrorCode.InconsistentGroupProtocol);
+        refused.Message!.ShouldContain(GroupSettings.UnorderedSplitsName);
+        await CommitAsync(null, (0, 3), (1, 1));
+        (await Broker.Groups.JoinAsync(join, Ct)).Error.ShouldBe(BrokerErrorCode.None);
+        await Broker.Cluster.ChangeGroupSettingsAsync("h", new Dictionary<string, string?> { [GroupSettings.UnorderedSplitsName] = "true" }, Ct);
+        (await Broker.Groups.JoinAsync(join with { Group = "h" }, Ct)).Error.ShouldBe(BrokerErrorCode.None);
+    }
+
     [Fact]
     public async Task Leader_that_does_not_know_the_children_causes_no_endless_rebalances()
     {

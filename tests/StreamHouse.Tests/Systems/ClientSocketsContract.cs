@@ -68,6 +68,25 @@ public abstract class ClientSocketsContract(Platform platform)
     });
 
     [Fact]
+    public Task Bytes_that_arrive_after_the_end_are_received_and_reset_nothing() => ServeAsync(async (client, server) =>
+    {
+        Task<byte[]> received = ReceiveAllAsync(server);
+        server.StopReceiving();
+        await received;
+        await server.FinishAsync();
+        (await ReadAllAsync(client)).ShouldBeEmpty();
+
+        for (int sends = 0; sends < 3; sends++)
+        {
+            await client.SendAsync(new byte[1], Ct);
+            (await server.ReceiveLateAsync(new byte[8])).ShouldBe(1);
+        }
+        client.Shutdown(SocketShutdown.Send);
+
+        (await server.ReceiveLateAsync(new byte[8])).ShouldBe(0);
+    });
+
+    [Fact]
     public Task Closing_fails_a_pending_receive_and_a_pending_send() => ServeAsync(async (_, server) =>
     {
         Task receiving = ReceiveAllAsync(server);

@@ -1,0 +1,113 @@
+using System.Net;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Kafka.Clients;
+using StreamHouse.Records;
+using StreamHouse.Records.Partitioning;
+using StreamHouse.Services.Security;
+
+namespace StreamHouse.FrontEnds.Kafka.Producing;
+
+/// <summary>Decides when a batch for a split topic is refused as a notice, and when it waits. Thread-safe.</summary>
+internal sealed class SplitWrites(IBroker broker, TimeProvider clock)
+{
+    private const int ToldMax = 100_000;
+
+    // franz-go keeps its metadata for five minutes by default.
+    private static readonly TimeSpan CachedTime = TimeSpan.FromMinutes(10);
+
+    private readonly HashSet<(IPAddress Address, long Producer, TopicId Topic, int Partitions)> _told = [];
+
+    /// <summary>Whether the keys of a batch may be read here, which can take long.</summary>
+    public bool MayTakeLong(KafkaClient client, TopicDescription topic) =>
+        topic.Splits is { } splits && (splits.IsSplitting || client.Held?.IsHolding == true || MayBeCached(client, splits));
+
+    /// <summary>Whether the client must read the metadata before it writes. That lasts for the connection.</summary>
+    public bool MustTell(KafkaClient client, TopicDescription topic, int partition, ReadOnlySpan<byte> batch)
+    {
+        bool isOutdated = !client.Topics.TryWrite(topic);
+        if (topic.Splits is not { } splits || !MayBeCached(client, splits))
+        {
+            return isOutdated;
+        }
+
+        // On a new connection only the keys show old metadata. The retry has the same keys, so each producer is told once.
+        (IPAddress, long, TopicId, int) producer = (client.Remote.Address, new RecordBatchView(batch).ProducerId, topic.Id, topic.Partitions);
+        if (!isOutdated && !HasMovedKey(topic, partition, batch))
+        {
+            return false;
+        }
+        lock (_told)
+        {
+            if (_told.Count >= ToldMax)
+            {
+                _told.Clear();
+            }
+            if (!_told.Add(producer) && !isOutdated)
+            {
+                return false;
+            }
+        }
+        client.Topics.NoteMovedKey();
+        return true;
+    }
+
+    /// <summary>Passes a batch of a split topic to the broker, after a wait if its partition is closed.</summary>
+    public Task<AppendResult> Append(KafkaClient client, CheckedProduce produce, int partition, BufferSlice batch, Acks acks, int timeoutMs)
+    {
+        TopicDescription topic = produce.Topic!;
+        PartitionSplit? split = topic.Splits!.Of(partition);
+        if (split is not { IsOpen: false } && topic.Splits.IsSplitting && client.Held is { } held && HasMovedKey(topic, partition, batch.Span))
+        {
+            held.NoteMovedKey();
+        }
+        return split is { IsOpen: false } || (split is not null && client.Held?.IsHolding == true)
+            ? Hold(client, produce, partition, batch, acks, timeoutMs) : produce.Append(partition, batch, acks);
+    }
+
+    private Task<AppendResult> Hold(KafkaClient client, CheckedProduce produce, int partition, BufferSlice batch, Acks acks, int timeoutMs)
+    {
+        batch.Owner.Retain();
+        client.Held ??= new HeldBatches(broker.Topics, clock, client.Ending);
+        return client.Held.Append(new TopicPartition(produce.Topic!.Id, partition), TimeSpan.FromMilliseconds(timeoutMs), acks != Acks.None, () =>
+        {
+            try
+            {
+                return produce.Append(partition, batch, acks);
+            }
+            finally
+            {
+                batch.Owner.Release();
+            }
+        });
+    }
+
+    private bool MayBeCached(KafkaClient client, TopicSplits splits) =>
+        client.Software is { IsFranzGo: true } && clock.GetUtcNow() - splits.Children[^1].StartedAt < CachedTime;
+
+    // The broker refuses a damaged batch later.
+    private bool HasMovedKey(TopicDescription topic, int partition, ReadOnlySpan<byte> batch)
+    {
+        int parents = topic.Partitions / 2;
+        if (partition >= parents)
+        {
+            return false;
+        }
+        using RecordBatchReader reader = new(broker.Server.Limits.DecompressedBatchBytesMax);
+        if (reader.TryOpen(batch, out RecordReader records) != RecordBatchError.None)
+        {
+            return false;
+        }
+        while (records.Read())
+        {
+            if (!records.Current.Key.Span.IsEmpty
+                && KeyPartitioner.PartitionOf(records.Current.Key.Span, topic.Partitions, topic.Splits!.Partitioner) == partition + parents)
+            {
+                return true;
+            }
+        }
+        return false;
+    }
+}
