@@ -12,6 +12,9 @@ internal sealed record ChildReview(long Turn, List<(TopicDescription Topic, bool
 {
     /// <summary>The ends that the review has read.</summary>
     public Dictionary<TopicPartition, long> Ends { get; } = [];
+
+    /// <summary>The group's offsets. Null if the review has not read them.</summary>
+    public IReadOnlyList<GroupOffset>? Offsets { get; set; }
 }
 
 /// <summary>
@@ -38,6 +41,9 @@ internal sealed class ChildGate(ITopicCatalog topics, GroupTimers timers, Failur
     /// <summary>Rises with each change of the released children.</summary>
     public long Version { get; private set; }
 
+    /// <summary>The joined ends that the last members have left.</summary>
+    public Dictionary<TopicPartition, long> Left { get; set; } = [];
+
     /// <summary>Whether a review would be useful now.</summary>
     public bool IsDue => _reviews == 0 && (_topicsVersion != topics.Version || (_due != long.MaxValue && timers.Now >= _due));
 
@@ -53,16 +59,17 @@ internal sealed class ChildGate(ITopicCatalog topics, GroupTimers timers, Failur
     /// <summary>Trusts an earlier coordinator until the first review. Otherwise each takeover would revoke the children.</summary>
     public void Adopt(IEnumerable<TopicPartition> assigned)
     {
-        _joined = new JoinedEnds(timers) { IsContinued = true };
+        _joined = new JoinedEnds(timers, Left) { IsContinued = true };
         foreach (TopicPartition child in assigned.Where(p => topics.Find(p.Topic)?.Splits?.Of(p.Partition) is not null))
         {
             (_released ??= []).Add(child);
         }
     }
 
-    /// <summary>Forgets everything, because the group is empty, and anyone may reset its offsets.</summary>
+    /// <summary>Forgets the verdict, because the group is empty, and anyone may reset its offsets.</summary>
     public void Forget()
     {
+        Left = _joined?.Leave() ?? Left;
         (_released, _firstCommits, _joined, _due, _appliedTurn) = (null, null, null, 0, ++_turn);
         Version++;
     }
@@ -75,7 +82,7 @@ internal sealed class ChildGate(ITopicCatalog topics, GroupTimers timers, Failur
     {
         (_topicsVersion, _due) = (topics.Version, long.MaxValue);
         List<TopicDescription> read = [.. subscribed.Distinct().Order(StringComparer.Ordinal).Select(topics.Find).OfType<TopicDescription>()];
-        List<TopicPartition> unmeasured = (_joined ??= new JoinedEnds(timers)).Follow(read);
+        List<TopicPartition> unmeasured = (_joined ??= new JoinedEnds(timers, Left)).Follow(read);
         List<TopicDescription> split = read.FindAll(t => t.Splits is not null);
         if (split.Count == 0)
         {
@@ -104,7 +111,7 @@ internal sealed class ChildGate(ITopicCatalog topics, GroupTimers timers, Failur
         _due = Math.Min(_due, timers.After(isAll ? ReleasedInterval : WaitingInterval));
         if (review.Turn > _appliedTurn)
         {
-            _joined?.Note(review.Unmeasured, review.Ends, released ?? _released ?? []);
+            _joined?.Note(review, released ?? _released ?? []);
         }
         if (released is not null && review.Turn > _appliedTurn)
         {

@@ -108,6 +108,7 @@ internal sealed class ChildReviews(ChildJudge judge, GroupOffsets offsets, ITopi
         {
             await (review.Unmeasured.Count > 0 ? ReadEndsAsync(review) : Task.CompletedTask);
             IReadOnlyList<GroupOffset> committed = await offsets.FetchAsync(group.Name, partitions: null, isOfThisLog: null, stop);
+            review.Offsets = committed;
             HashSet<TopicPartition> found = [];
             foreach ((TopicDescription topic, bool waitsForFirstCommit) in review.Topics)
             {

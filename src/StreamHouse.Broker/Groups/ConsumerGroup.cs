@@ -42,7 +42,7 @@ internal sealed partial class ConsumerGroup
         _rebalance = new Rebalance(shown, timers, memory, options, metrics, logger);
         _children = new ChildGate(services.Topics, timers, services.Latch);
         _protocols = new ProtocolSwitch(name, _rebalance, services with { Children = _children });
-        _existence = new GroupExistence(name, _rebalance, _protocols, records, _lock);
+        _existence = new GroupExistence(name, _rebalance, _protocols, records, _children, _lock);
         Administration = new GroupAdministration(name, _lock, _rebalance, _protocols, _existence, AfterChange);
         _admission = new Admission(name, _rebalance, options, timers, memory, random);
         _assignments = new Assignments(_rebalance, timers, memory);

@@ -12,8 +12,10 @@ namespace StreamHouse.Broker.Groups;
 /// <param name="rebalance">The group.</param>
 /// <param name="protocols">The group while the server assigns its partitions.</param>
 /// <param name="records">Stores the group.</param>
+/// <param name="children">Has what an empty group stores of split topics.</param>
 /// <param name="groupLock">Guards the group.</param>
-internal sealed class GroupExistence(string group, Rebalance rebalance, ProtocolSwitch protocols, GroupRecords records, Lock groupLock)
+internal sealed class GroupExistence(
+    string group, Rebalance rebalance, ProtocolSwitch protocols, GroupRecords records, ChildGate children, Lock groupLock)
 {
     private volatile Task<BrokerException?> _departuresSaved = Task.FromResult<BrokerException?>(null);
     private bool _hasStoredMembers;
@@ -41,6 +43,7 @@ internal sealed class GroupExistence(string group, Rebalance rebalance, Protocol
         rebalance.ProtocolType = rebalance.ProtocolType.Length > 0 ? rebalance.ProtocolType : stored.ProtocolType;
         _hasStoredMembers |= stored.HasMembers;
         _isStreams |= StoredReaders.WasStreams(stored);
+        children.Left = LeftEnds.Read(stored.PartitionEpochs);
     }
 
     /// <summary>Stores the generation with its assignments.</summary>
@@ -101,7 +104,7 @@ internal sealed class GroupExistence(string group, Rebalance rebalance, Protocol
         _storedIdsGone = rebalance.Members.IdsGone;
         StoredGroup stored = new(group, rebalance.Generation, rebalance.ProtocolType, null)
         {
-            PartitionEpochs = isEmpty && _isStreams ? StoredReaders.StreamsMark.ToArray() : null,
+            PartitionEpochs = !isEmpty ? null : _isStreams ? StoredReaders.StreamsMark.ToArray() : LeftEnds.Encode(children.Left),
         };
         return isEmpty ? records.SaveEmptyAsync(stored) : records.SaveAsync(stored, StoredMembership.Encode(rebalance, isRebalancing));
     }

@@ -6,7 +6,9 @@ namespace StreamHouse.Broker.Groups;
 /// Remembers where the children ended that a group found waiting when it joined. Later children need nothing, because their split gives the group
 /// offset 0. Guarded by the group's lock.
 /// </summary>
-internal sealed class JoinedEnds(GroupTimers timers)
+/// <param name="timers">The time.</param>
+/// <param name="left">What earlier members have left. They may have read a parent, and stopped before they got its child.</param>
+internal sealed class JoinedEnds(GroupTimers timers, Dictionary<TopicPartition, long> left)
 {
     // A classic rebalance can take minutes.
     private static readonly TimeSpan KeptAfterRelease = TimeSpan.FromMinutes(10);
@@ -31,14 +33,16 @@ internal sealed class JoinedEnds(GroupTimers timers)
     }
 
     /// <summary>Notes the result of a review.</summary>
-    /// <param name="children">What <see cref="Follow"/> has returned.</param>
-    /// <param name="ends">The ends that could be read. The other children start at 0, which skips nothing.</param>
+    /// <param name="review">The review. A child whose end it could not read starts at 0, which skips nothing.</param>
     /// <param name="released">The children that do not wait.</param>
-    public void Note(List<TopicPartition> children, Dictionary<TopicPartition, long> ends, HashSet<TopicPartition> released)
+    public void Note(ChildReview review, HashSet<TopicPartition> released)
     {
-        foreach (TopicPartition child in children)
+        foreach (TopicPartition child in review.Unmeasured)
         {
-            _ends.TryAdd(child, (IsContinued ? 0 : ends.GetValueOrDefault(child), released.Contains(child) ? long.MinValue : long.MaxValue));
+            // A group without commits starts anew in all partitions.
+            bool resumes = left.Remove(child, out long end) && review.Offsets?.Any(o => o.Partition.Topic == child.Topic) != false;
+            end = resumes ? end : IsContinued ? 0 : review.Ends.GetValueOrDefault(child);
+            _ends.TryAdd(child, (end, released.Contains(child) && !resumes ? long.MinValue : long.MaxValue));
         }
         foreach (TopicPartition child in released)
         {
@@ -48,6 +52,10 @@ internal sealed class JoinedEnds(GroupTimers timers)
             }
         }
     }
+
+    /// <summary>Returns the ends that the next members may need.</summary>
+    public Dictionary<TopicPartition, long> Leave() => _ends.Where(one => timers.Now < one.Value.Due)
+        .Select(one => KeyValuePair.Create(one.Key, one.Value.End)).UnionBy(left, one => one.Key).ToDictionary();
 
     /// <summary>Returns the end of a child that has waited, and was released lately.</summary>
     public long? Find(TopicPartition child) =>

@@ -12,7 +12,7 @@ internal sealed record ClientSoftware(string Name, string Release)
     /// </summary>
     public Version? Librdkafka { get; } = FindLibrary($"{Name} {Release}");
 
-    /// <summary>Whether it is franz-go, which keeps its metadata for minutes, also across connections, unless a request gets a retriable error.</summary>
+    /// <summary>Whether it is franz-go, which keeps its metadata for minutes unless a request gets a retriable error.</summary>
     public bool IsFranzGo => Name == "kgo";
 
     public override string ToString() => $"{Name} {Release}";

@@ -34,7 +34,7 @@ internal sealed class KnownTopics
     }
 
     /// <summary>Notes a topic that the client fetches.</summary>
-    /// <returns>False once for each split since its first fetch. An error then makes it read the metadata, so that its group finds the children.</returns>
+    /// <returns>False once for each split since its first fetch. An error then makes it read the metadata, and find the children.</returns>
     public bool TryFetch(TopicDescription topic)
     {
         if (ReferenceEquals(_lastFetched, topic))

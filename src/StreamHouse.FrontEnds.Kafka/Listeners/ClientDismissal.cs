@@ -29,7 +29,8 @@ internal sealed class ClientDismissal(Func<bool> hasSteppedAside, TimeProvider c
         HashSet<KafkaConnection> ended = [];
         foreach (KafkaConnection connection in table.Connections)
         {
-            if (!_ended.Contains(connection) && _visitors?.GetValueOrDefault(connection, now) is { } since && clock.GetElapsedTime(since, now) < StayMax)
+            if (!_ended.Contains(connection) && _visitors?.GetValueOrDefault(connection, now) is { } since
+                && clock.GetElapsedTime(since, now) < StayMax)
             {
                 staying.Add(connection, since);
             }

@@ -91,7 +91,10 @@ public sealed class SplitKafkaTests
         await broker.Splits.SplitAsync(topic.Id, KeyHash.Murmur2, dryRun: false, Ct);
         await UntilOpenAsync(rig);
         await rig.Engine.Append(topic, Moved, 1);
-        MemberHeartbeat join = new() { Group = "g", MemberId = "m", Epoch = 0, RebalanceTimeout = TimeSpan.FromMinutes(5), Topics = ["t"], Owned = [] };
+        MemberHeartbeat join = new()
+        {
+            Group = "g", MemberId = "m", Epoch = 0, RebalanceTimeout = TimeSpan.FromMinutes(5), Topics = ["t"], Owned = [],
+        };
         int epoch = (await broker.Groups.MemberHeartbeatAsync(join, Ct)).Epoch;
         await rig.Engine.Append(topic, Moved, 1);
         await broker.Groups.CommitOffsetsAsync("g", new("m", epoch), [new OffsetCommit(new(topic.Id, 0), 1)], Ct);

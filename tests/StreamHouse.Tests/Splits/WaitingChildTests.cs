@@ -103,6 +103,27 @@ public sealed class WaitingChildTests : SplitRig
         (await Broker.Groups.FetchOffsetsAsync("g", [new(Topic.Id, 1)], Ct)).Single().Offset.ShouldBe(2);
     }
 
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    public async Task Joined_end_outlasts_the_members_if_they_have_committed(bool isClassic, bool commits)
+    {
+        await SplitTwiceAsync();
+        await StepAsync(isClassic);
+        await AppendAsync(1, KeyOf(1, 4));
+        await (commits ? CommitAsync(_me, (0, 3)) : Task.CompletedTask);
+        await Broker.Groups.LeaveAsync("g", [new LeavingMember(_me.MemberId)], Ct);
+        (_me, _owned) = (new("", 0), []);
+        await RestartAsync(Quick);
+
+        await StepAsync(isClassic);
+        await CommitAsync(_me, (0, 3));
+
+        await UntilAssignedAsync(isClassic, 0, 1, 2);
+        JoinedEnd.In((await Broker.Groups.FetchOffsetsAsync("g", [new(Topic.Id, 1)], Ct)).Single()).ShouldBe(commits ? 1 : 2);
+    }
+
     [Fact]
     public async Task Kafka_Streams_joins_only_beyond_the_split_offsets_unless_its_group_allows_disorder()
     {
