@@ -24,7 +24,8 @@ public sealed class NodesPageTests(ConsoleFixture fixture) : BrowserTest(fixture
         ConsoleTab tab = await OpenAsync("/nodes", user: null, server.Http);
         await Expect(tab.Link("Nodes")).ToBeVisibleAsync();
         await Expect(tab.Row("node-1")).ToContainTextAsync("Leader");
-        await Expect(tab.Row("node-3")).ToContainTextAsync("Down");
+        await Expect(tab.Row("id 3")).ToContainTextAsync("Down");
+        await Expect(tab.Row("id 1")).ToContainTextAsync("The other voters have no majority without it.");
         await Expect(tab.Row("id 4")).ToContainTextAsync("Full");
         await Expect(tab.Page.Locator(".tile", new() { HasText = "Live voters" })).ToContainTextAsync("2 of 3");
         await tab.InspectAsync("nodes");

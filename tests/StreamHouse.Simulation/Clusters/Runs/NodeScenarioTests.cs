@@ -12,6 +12,9 @@ public sealed class NodeScenarioTests
     public void A_cluster_survives_an_incident(string scenario) => SharedRuns.ShouldHoldUpTo(scenario, TestSeeds.Count);
 
     [Fact]
+    public void An_offline_partition_keeps_its_lag_and_no_rollback_undoes_its_filling() => SharedRuns.ShouldHold(new LoneReplica().Name, 1);
+
+    [Fact]
     public void Disks_that_are_replaced_when_the_check_allows_it_lose_nothing() => SharedRuns.ShouldHold(new DisksInTurn().Name, 1);
 
     [Fact]
