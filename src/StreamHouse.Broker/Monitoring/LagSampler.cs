@@ -49,7 +49,7 @@ internal sealed class LagSampler(
             options.SeriesMax);
 
     // Only a leader knows the end of a tail. The records are still there while it is away.
-    private PartitionStatus KeepEnd(PartitionStatus log) => log.LacksTail && _logs.TryGetValue(log.Partition, out var before)
+    private PartitionStatus KeepEnd(PartitionStatus log) => log.LacksTail && _logs.TryGetValue(log.Partition, out PartitionStatus? before)
         ? log with { HighWatermark = Math.Max(log.HighWatermark, before.HighWatermark) }
         : log;
 }

@@ -15,7 +15,7 @@ internal static class NodeConversions
         LostObjects = list.LostObjects,
     };
 
-    public static NodeCheck[] ToChecks(CheckNodesResponse checks) =>
+    public static IReadOnlyList<NodeCheck> ToChecks(CheckNodesResponse checks) =>
     [
         .. checks.Nodes.Select(
             n => new NodeCheck(n.Name, n.MayStop, n.MayWipe, [.. n.Obstacles.Select(o => new NodeCheckObstacle(o.Kind, o.Detail, o.BlocksStop))])),

@@ -123,7 +123,7 @@ internal sealed class GroupBrowser(IBroker broker, Caller caller)
     private Dictionary<TopicPartition, long> ReadLastLags(string group, IReadOnlyList<PartitionStatus> logs) =>
         logs.Where(log => log.LacksTail).Select(log => log.Partition).ToList() is [_, ..] unknown
             ? unknown.Zip(broker.Server.ReadLagHistory(group, unknown, static _ => true).Partitions)
-                .ToDictionary(p => p.First, p => p.Second.LastOrDefault())
+                .ToDictionary(p => p.First, p => p.Second is [.., long newest] ? newest : 0)
             : [];
 
     private bool IsVisible(TopicId topic) => broker.Topics.Find(topic) is { } found && caller.May(Right.DescribeTopic, found.Name);
