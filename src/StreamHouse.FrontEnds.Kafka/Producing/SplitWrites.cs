@@ -28,7 +28,7 @@ internal sealed class SplitWrites(IBroker broker, TimeProvider clock)
     public bool MustTell(KafkaClient client, TopicDescription topic, int partition, ReadOnlySpan<byte> batch)
     {
         bool isOutdated = !client.Topics.TryWrite(topic);
-        if (topic.Splits is not { } splits || !MayBeCached(client, splits))
+        if (topic.Splits is not { } splits || !MayBeCached(client, splits) || batch.Length < RecordBatchLayout.Records)
         {
             return isOutdated;
         }
