@@ -9,6 +9,7 @@ using StreamHouse.Broker.Replicas;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Schemas;
 
 namespace StreamHouse.Broker;
 
@@ -43,6 +44,9 @@ public sealed record BrokerPorts(
 
     /// <summary>Checks the records of topics that demand schemas. Without it, those settings have no effect.</summary>
     public IPayloadCheck? Payloads { get; init; }
+
+    /// <summary>Copies the schemas of the links' sources. Without it, a promotion waits for no schema.</summary>
+    public ILinkedSchemas? LinkedSchemas { get; init; }
 
     /// <summary>Makes spans. Null if traces are off.</summary>
     public ITracer? Tracer { get; init; }

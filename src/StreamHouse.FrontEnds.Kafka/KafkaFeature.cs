@@ -9,6 +9,7 @@ using StreamHouse.Services.Features;
 using StreamHouse.Services.Listening;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Copying;
 using StreamHouse.Services.Settings;
 
 namespace StreamHouse.FrontEnds.Kafka;
@@ -44,7 +45,7 @@ internal static class KafkaFeature
         return KafkaFrontEnd.Create(
             parts.Get<IBroker>(), parts.Get<AccessControl>(), parts.Get<FrontEndMetrics>(), parts.Get<BackgroundLoops>(), parts.Get<TimeProvider>(),
             options, endpoints, parts.Get<ILoggerFactory>(), parts.Get<FetchMemory>(), parts.Settings.Get<ServerOptions>().Platform,
-            parts.Find<INodeAdmin>(), parts.Get<ServerIdentity>().Joining);
+            parts.Find<INodeAdmin>(), parts.Get<ServerIdentity>().Joining, parts.Find<ISchemaAnswers>());
     }
 
     private sealed class Ports(KafkaListener listener) : IListener

@@ -22,6 +22,7 @@ using StreamHouse.Kafka;
 using StreamHouse.Services.Budgets;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Copying;
 
 namespace StreamHouse.FrontEnds.Kafka;
 
@@ -33,7 +34,7 @@ internal static class KafkaFrontEnd
     public static KafkaListener Create(
         IBroker broker, AccessControl access, FrontEndMetrics metrics, BackgroundLoops loops, TimeProvider clock, KafkaOptions options,
         IReadOnlyList<KafkaEndpoint> endpoints, ILoggerFactory logs, FetchMemory? fetchMemory = null, Platform platform = Platform.Native,
-        INodeAdmin? nodes = null, Task? joining = null)
+        INodeAdmin? nodes = null, Task? joining = null, ISchemaAnswers? schemas = null)
     {
         ILogger log = logs.CreateLogger("StreamHouse.Kafka");
         KafkaMetrics kafkaMetrics = new(metrics, clock);
@@ -52,6 +53,7 @@ internal static class KafkaFrontEnd
         AddGroups(handlers, broker, clock, directory);
         AddTransactions(handlers, broker, clock, directory);
         AddAdministration(handlers, broker, clock, options, directory);
+        handlers.Add(new DescribeConfigsHandler(broker, options, schemas));
         AddOperatorTools(handlers, broker, nodes, clock, options);
         AddSecurity(handlers);
         RequestMemory memory = new(options.RequestsBytesMax, FrameAssembler.WholeBytesMax);
@@ -104,7 +106,6 @@ internal static class KafkaFrontEnd
         handlers.Add(new DeleteTopicsHandler(broker));
         handlers.Add(new CreatePartitionsHandler(broker, options));
         handlers.Add(new DeleteRecordsHandler(broker, clock));
-        handlers.Add(new DescribeConfigsHandler(broker, options));
         handlers.Add(new AlterConfigsHandler(broker, options));
         handlers.Add(new IncrementalAlterConfigsHandler(broker, options));
         handlers.Add(new DescribeClusterHandler(broker, directory));

@@ -6,9 +6,11 @@ using StreamHouse.Contracts.Schemas;
 using StreamHouse.Registry.Access;
 using StreamHouse.Registry.Catalogs;
 using StreamHouse.Registry.Comparing;
+using StreamHouse.Registry.Following;
 using StreamHouse.Registry.Parsing;
 using StreamHouse.Registry.Payloads;
 using StreamHouse.Services.Browsing.Decoding;
+using StreamHouse.Services.Security.Copying;
 
 namespace StreamHouse.Registry;
 
@@ -27,12 +29,16 @@ internal sealed class SchemaRegistry : IAsyncDisposable
     /// <param name="isShared">Whether other servers change the registry too.</param>
     /// <param name="meter">Gets the metrics.</param>
     /// <param name="clock">The clock.</param>
-    public SchemaRegistry(ISchemaStore store, RegistryOptions options, bool isShared, Meter meter, TimeProvider clock)
+    /// <param name="links">The links whose schemas follow.</param>
+    public SchemaRegistry(
+        ISchemaStore store, RegistryOptions options, bool isShared, Meter meter, TimeProvider clock, IEnumerable<SchemaLinkOptions>? links = null)
     {
         _isShared = isShared;
         Keeper = new CatalogKeeper(store, options, isShared, clock);
         SchemaParser parser = new();
-        Parts = new RegistryParts(Keeper, parser, new Comparison(parser, clock));
+        Links = new LinkedSchemas((links ?? []).Select(link => new SchemaLinkFollower(link, Keeper, parser, options.BytesMax, clock)), clock);
+        Answers = new LinkAnswers(Keeper);
+        Parts = new RegistryParts(Keeper, parser, new Comparison(parser, clock), Links, options);
         Schemas = new RegisteredSchemas(Keeper, parser);
         Counter<long> refusals = meter.CreateCounter<long>(
             "streamhouse.registry.refused_batches", null, "Batches refused because a record named no registered schema, or did not fit it.");
@@ -43,6 +49,8 @@ internal sealed class SchemaRegistry : IAsyncDisposable
             "Versions in the schema registry, with soft-deleted ones.");
         meter.CreateObservableGauge(
             "streamhouse.registry.size", () => Keeper.Current.Bytes, "By", "Size of the schema registry, as Registry:BytesMax counts it.");
+        meter.CreateObservableGauge(
+            "streamhouse.registry.missing_versions", () => Links.MissingVersions, null, "Versions of the links' sources that could not be copied.");
     }
 
     public CatalogKeeper Keeper { get; }
@@ -52,6 +60,10 @@ internal sealed class SchemaRegistry : IAsyncDisposable
     public IRegisteredSchemas Schemas { get; }
 
     public IPayloadCheck Payloads { get; }
+
+    public LinkedSchemas Links { get; }
+
+    public ISchemaAnswers Answers { get; }
 
     /// <summary>Loads the registry, and follows the changes of other servers from now on. Requests load it again if that fails.</summary>
     public async Task StartAsync(BackgroundLoops loops, CancellationToken ct)
@@ -69,6 +81,7 @@ internal sealed class SchemaRegistry : IAsyncDisposable
     {
         await _stop.CancelAsync();
         await _following;
+        Links.Dispose();
         Keeper.Dispose();
         Parts.Parser.Dispose();
         _stop.Dispose();

@@ -18,7 +18,7 @@ internal sealed record Answer(int Status, string Text, HttpResponseHeaders Heade
 }
 
 /// <summary>A client of the registry's routes.</summary>
-internal sealed class Rest(string address, string? user = null) : IDisposable
+internal sealed class Rest(string address, string? user = null, bool isOldClient = false) : IDisposable
 {
     public const string Type = "application/vnd.schemaregistry.v1+json";
 
@@ -45,6 +45,7 @@ internal sealed class Rest(string address, string? user = null) : IDisposable
             Content = body is null ? null : body is byte[] bytes ? new ByteArrayContent(bytes)
                 : new StringContent(body as string ?? JsonSerializer.Serialize(body), Encoding.UTF8, type),
         };
+        request.Headers.Add("Confluent-Accept-Unknown-Properties", isOldClient ? [] : (string[])["true"]);
         using HttpResponseMessage response = await _http.SendAsync(request);
         return new Answer((int)response.StatusCode, await response.Content.ReadAsStringAsync(), response.Headers);
     }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.IO.Enumeration;
 using System.Text.Json.Nodes;
 using StreamHouse.Cli.Schemas;
 using StreamHouse.Cli.Shell;
@@ -18,6 +19,16 @@ internal sealed class ImportCommand(GlobalOptions globals, Terminal terminal)
         HelpName = "TEXT",
     };
 
+    private readonly Option<string[]> _exclude = new("--exclude")
+    {
+        Description = "Leave out this subject, unless another refers to it. * stands for any text. Can be repeated", HelpName = "SUBJECT",
+    };
+
+    private readonly Option<string?> _context = new("--context")
+    {
+        Description = "Copy only the subjects of this context. A dot is the default context", HelpName = "NAME",
+    };
+
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only look for conflicts, and say what would be copied" };
     private readonly Option<OutputFormat> _output = Output.Option();
 
@@ -28,7 +39,7 @@ internal sealed class ImportCommand(GlobalOptions globals, Terminal terminal)
             "streamctl schema import --from http://registry:8081 --dry-run",
             "streamctl schema import --from https://registry:8081 --from-user ann --from-password-file secret.txt --prefix shop.");
         _source.AddTo(command);
-        Array.ForEach<Option>([_prefix, _dryRun, _output], command.Add);
+        Array.ForEach<Option>([_prefix, _exclude, _context, _dryRun, _output], command.Add);
         command.SetAction(RunAsync);
         return command;
     }
@@ -39,8 +50,13 @@ internal sealed class ImportCommand(GlobalOptions globals, Terminal terminal)
             _source.Open(parse, parse.GetValue(globals.Timeout) ?? globals.Terminal.CallTimeout ?? GlobalOptions.DefaultTimeout);
         await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
         string prefix = parse.GetValue(_prefix) ?? "";
+        string[] excluded = parse.GetValue(_exclude) ?? [];
+        string? context = parse.GetValue(_context) is { } named ? $".{named.Trim(':').TrimStart('.')}" : null;
         terminal.Error.WriteLine($"Reading {connection.Address}.");
-        SourceContent content = await new SourceRegistry(connection).ReadAsync(prefix, ct);
+        SourceContent content = await new SourceRegistry(connection).ReadAsync(
+            subject => subject.StartsWith(prefix, StringComparison.Ordinal) && (context is null || SourceRegistry.ContextOf(subject) == context)
+                && !excluded.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, subject, ignoreCase: false)),
+            ct);
         foreach (string subject in content.EmptySubjects)
         {
             // The subject may have only a level. But a proxy that decodes a slash in its name also causes this.
@@ -71,7 +87,7 @@ internal sealed class ImportCommand(GlobalOptions globals, Terminal terminal)
         }
         return plan.Conflicts.Count == 0 ? ExitCode.Success : throw new CommandException(
             ExitCode.Failure, $"The import has {Plural.Of(plan.Conflicts.Count, "conflict")}. Nothing was changed.",
-            "Import before programs register schemas here, or choose other subjects with --prefix.");
+            "Import before programs register schemas here. Leave subjects out with --exclude, or choose some with --prefix or --context.");
     }
 
     private static int SubjectsOf(SourceContent content) => content.Versions.DistinctBy(version => version.Subject).Count();

@@ -31,6 +31,9 @@ internal sealed class RestConnection : IDisposable
             MaxResponseContentBufferSize = ResponseBytesMax,
             DefaultRequestHeaders = { Authorization = login, Accept = { new("application/vnd.schemaregistry.v1+json"), new("application/json") } },
         };
+
+        // Confluent Cloud omits the guids without it.
+        _http.DefaultRequestHeaders.Add("Confluent-Accept-Unknown-Properties", "true");
     }
 
     public string Address { get; }

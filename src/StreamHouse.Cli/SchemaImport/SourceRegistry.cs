@@ -26,14 +26,16 @@ internal sealed class SourceRegistry(RestConnection source)
     private readonly ConcurrentDictionary<(string Subject, int Version), SchemaVersionInfo> _versions = new();
     private readonly ConcurrentDictionary<string, string> _levels = new();
     private readonly ConcurrentQueue<string> _normalizing = new();
+    private readonly HashSet<string> _listed = [];
     private long _chars;
 
-    /// <summary>Reads the subjects whose names begin with a text. Call it once.</summary>
-    public async Task<SourceContent> ReadAsync(string prefix, CancellationToken ct)
+    /// <summary>Reads the subjects that the caller chooses. Call it once.</summary>
+    public async Task<SourceContent> ReadAsync(Func<string, bool> isChosen, CancellationToken ct)
     {
         string[] subjects = await source.GetAsync<string[]>("/subjects?deleted=true", json => [.. json.EnumerateArray().Select(TextOf)], ct)
             ?? throw new CommandException(ExitCode.Failure, $"{source.Address} is no schema registry: it has no route /subjects.", "Check --from.");
-        string[] chosen = [.. subjects.Where(subject => subject.StartsWith(prefix, StringComparison.Ordinal)).Distinct()];
+        _listed.UnionWith(subjects);
+        string[] chosen = [.. subjects.Where(isChosen).Distinct()];
         await Parallel.ForEachAsync(
             chosen, new ParallelOptions { MaxDegreeOfParallelism = RequestsAtOnce, CancellationToken = ct }, ReadSubjectAsync);
         await ReadReferencesAsync(ct);
@@ -44,6 +46,10 @@ internal sealed class SourceRegistry(RestConnection source)
         };
     }
 
+    /// <summary>Returns the context in a name such as <c>:.test:orders</c>, or a dot.</summary>
+    public static string ContextOf(string subject) =>
+        subject.StartsWith(":.", StringComparison.Ordinal) && subject.IndexOf(':', 1) is > 0 and var end ? subject[1..end] : ".";
+
     private static string TextOf(JsonElement json) => json.GetString() ?? throw new FormatException("A text is null.");
 
     private static JsonElement? Optional(JsonElement json, string name) =>
@@ -51,7 +57,7 @@ internal sealed class SourceRegistry(RestConnection source)
 
     private static string? LevelOf(JsonElement json) => (Optional(json, "compatibilityLevel") ?? Optional(json, "compatibility"))?.GetString();
 
-    private static SchemaDefinition DefinitionOf(JsonElement json)
+    private SchemaDefinition DefinitionOf(JsonElement json, string context)
     {
         SchemaType type = Optional(json, "schemaType")?.GetString() switch
         {
@@ -62,14 +68,19 @@ internal sealed class SourceRegistry(RestConnection source)
         };
         return new SchemaDefinition(type, TextOf(json.GetProperty("schema")))
         {
-            References = Optional(json, "references") is { } references ? [.. references.EnumerateArray().Select(ReferenceOf)] : [],
+            References = Optional(json, "references") is { } references ? [.. references.EnumerateArray().Select(r => ReferenceOf(r, context))] : [],
             Metadata = Optional(json, "metadata")?.GetRawText(),
             RuleSet = Optional(json, "ruleSet")?.GetRawText(),
         };
     }
 
-    private static SchemaReferenceInfo ReferenceOf(JsonElement json) =>
-        new(TextOf(json.GetProperty("name")), TextOf(json.GetProperty("subject")), json.GetProperty("version").GetInt32());
+    // A reference without a context means the context of its subject, if that has such a subject.
+    private SchemaReferenceInfo ReferenceOf(JsonElement json, string context)
+    {
+        string subject = TextOf(json.GetProperty("subject")), inside = $":{context}:{subject}";
+        subject = _listed.Contains(inside) ? inside : subject.StartsWith(":.:", StringComparison.Ordinal) ? subject[3..] : subject;
+        return new(TextOf(json.GetProperty("name")), subject, json.GetProperty("version").GetInt32());
+    }
 
     private async ValueTask ReadSubjectAsync(string subject, CancellationToken ct)
     {
@@ -99,7 +110,7 @@ internal sealed class SourceRegistry(RestConnection source)
         },
         ct);
 
-    // A prefix can leave out the subjects that the chosen ones need.
+    // The choice can leave out the subjects that the chosen ones need.
     private async Task ReadReferencesAsync(CancellationToken ct)
     {
         HashSet<(string, int)> asked = [.. _versions.Keys];
@@ -125,7 +136,7 @@ internal sealed class SourceRegistry(RestConnection source)
 
         SchemaVersionInfo Read(JsonElement json) => Interlocked.Add(ref _chars, CharsOfVersion + json.GetRawText().Length) > CharsMax
             ? throw new CommandException(ExitCode.Failure, "The schemas need more than 1 GiB of memory.", "Import them in parts, with --prefix.")
-            : new(subject, number, json.GetProperty("id").GetInt32(), DefinitionOf(json))
+            : new(subject, number, json.GetProperty("id").GetInt32(), DefinitionOf(json, ContextOf(subject)))
             {
                 IsDeleted = isDeleted,
                 Fingerprint = Guid.TryParse(Optional(json, "guid")?.ToString(), out Guid guid) ? guid : Guid.Empty,

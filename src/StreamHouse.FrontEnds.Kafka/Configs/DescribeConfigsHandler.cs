@@ -4,11 +4,13 @@ using StreamHouse.FrontEnds.Kafka.Dispatch;
 using StreamHouse.FrontEnds.Kafka.Metadata;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
+using StreamHouse.Services.Security.Copying;
 
 namespace StreamHouse.FrontEnds.Kafka.Configs;
 
 /// <summary>Returns the settings of topics, of groups and of this broker, including defaults.</summary>
-internal sealed class DescribeConfigsHandler(IBroker broker, KafkaOptions options) : IKafkaHandler<DescribeConfigsRequest, DescribeConfigsResponse>
+internal sealed class DescribeConfigsHandler(IBroker broker, KafkaOptions options, ISchemaAnswers? schemas)
+    : IKafkaHandler<DescribeConfigsRequest, DescribeConfigsResponse>
 {
     // Every name has the settings of a group, so a small request could otherwise demand an unbounded response.
     private const int GroupsMax = 10_000;
@@ -30,6 +32,11 @@ internal sealed class DescribeConfigsHandler(IBroker broker, KafkaOptions option
         if (request.Resources.Count(r => r.ResourceType == ConfigResource.Group) > GroupsMax)
         {
             return Refuse(request, KafkaErrorCode.InvalidRequest, $"A request can name {GroupsMax} groups.");
+        }
+        if (request.Resources is [{ ResourceType: ConfigResource.Topic } only] && AnswersSchemas(call)
+            && only.ResourceName.StartsWith(ISchemaAnswers.Prefix, StringComparison.Ordinal))
+        {
+            return new DescribeConfigsResponse { Results = [await AnswerSchemasAsync(only.ResourceName, request, call)] };
         }
         await ConfigResource.LearnAsync(broker, request.Resources.Select(r => (r.ResourceType, r.ResourceName)));
         List<DescribeConfigsResponse.Result> results = [];
@@ -60,6 +67,21 @@ internal sealed class DescribeConfigsHandler(IBroker broker, KafkaOptions option
         })],
     };
 
+    private bool AnswersSchemas(KafkaCall call) => schemas is not null && call is { ClientId: LinkFacts.ClientId, Version: >= 4 };
+
+    private async Task<DescribeConfigsResponse.Result> AnswerSchemasAsync(string name, DescribeConfigsRequest request, KafkaCall call)
+    {
+        DescribeConfigsResponse.Result result = new() { ResourceType = ConfigResource.Topic, ResourceName = name };
+        (result.ErrorCode, result.ErrorMessage) = await PartFailure.OfAsync(AnswerAsync);
+        return result;
+
+        async Task AnswerAsync() => result.Configs =
+            [SchemaFact(await schemas!.AnswerAsync(call.Caller, name[ISchemaAnswers.Prefix.Length..], call.Client.Closed), request)];
+    }
+
+    private static DescribeConfigsResponse.Setting SchemaFact(string value, DescribeConfigsRequest request) =>
+        Of(new SettingInfo(ISchemaAnswers.Fact, value, SettingType.String, SettingSource.Default, ReadOnly: true, FactMeaning, []), request);
+
     // Tools copy the settings that a topic overrides. So the facts are read-only, and look like defaults.
     private async Task AddFactsAsync(
         DescribeConfigsResponse.Result result, DescribeConfigsRequest.Resource asked, DescribeConfigsRequest request, KafkaCall call)
@@ -80,6 +102,10 @@ internal sealed class DescribeConfigsHandler(IBroker broker, KafkaOptions option
                 .Select(f => Of(
                     new SettingInfo(f.Key, f.Value, SettingType.String, SettingSource.Default, ReadOnly: true, FactMeaning, []), request)),
         ];
+        if (AnswersSchemas(call) && asked.ConfigurationKeys is not { Length: > 0 })
+        {
+            result.Configs = [.. result.Configs, SchemaFact("true", request)];
+        }
     }
 
     private IEnumerable<SettingInfo> Wanted(DescribeConfigsRequest.Resource asked, KafkaCall call)

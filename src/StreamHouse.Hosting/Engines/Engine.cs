@@ -2,6 +2,7 @@ using StreamHouse.Broker;
 using StreamHouse.Broker.Checkpoints;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Diagnostics;
+using StreamHouse.Broker.Links;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Segments;
@@ -138,7 +139,9 @@ internal sealed class Engine : IAsyncDisposable
             logs.CreateLogger("StreamHouse.Security"));
         undo.Add(access.DisposeAsync);
         await access.StartAsync(isInFleet, loops, ct);
-        SchemaRegistry registry = new(stores.Schemas, settings.Get<RegistryOptions>(), isInFleet, metrics.Meter, clock);
+        Dictionary<string, IRemoteLog> links = SourceLinks.Open(settings, undo);
+        SchemaRegistry registry = new(
+            stores.Schemas, settings.Get<RegistryOptions>(), isInFleet, metrics.Meter, clock, SourceLinks.ForSchemas(settings, links));
         undo.Add(registry.DisposeAsync);
         GrpcPeerCalls peers = new(tls, host.Log) { Secret = isInFleet ? new PeerSecret(access).Value : "" };
         undo.Add(peers.DisposeAsync);
@@ -158,7 +161,8 @@ internal sealed class Engine : IAsyncDisposable
                 LeadsMetadata = host.Node is { } member ? () => member.LeadsMetadata : null,
                 ReadRulesVersion = () => access.Rules.Current.Version + registry.Keeper.Current.Revision,
             },
-            Links = SourceLinks.Open(settings, undo),
+            Links = links,
+            LinkedSchemas = registry.Links,
             Replicas = quorum?.Replicas,
             Objects = quorum?.Parking ?? stores.Objects,
             CanPark = quorum?.Parking is not null,

@@ -2,6 +2,7 @@ using StreamHouse.Broker.Links;
 using StreamHouse.Hosting.Stores;
 using StreamHouse.Links;
 using StreamHouse.Links.Settings;
+using StreamHouse.Registry.Following;
 using StreamHouse.Services.Settings;
 
 namespace StreamHouse.Hosting.Engines;
@@ -13,4 +14,11 @@ internal static class SourceLinks
     public static Dictionary<string, IRemoteLog> Open(ServerSettings settings, Undo undo) => settings.GetNamed<SourceOptions>()
         .Where(_ => !settings.Get<ServerOptions>().Drain)
         .ToDictionary(static link => link.Name, IRemoteLog (link) => undo.Keep(new KafkaLink(link.Options)), StringComparer.OrdinalIgnoreCase);
+
+    public static IEnumerable<SchemaLinkOptions> ForSchemas(ServerSettings settings, Dictionary<string, IRemoteLog> open) => settings
+        .GetNamed<SourceOptions>().Where(link => open.ContainsKey(link.Name))
+        .Select(link => new SchemaLinkOptions(link.Name, open[link.Name].ReadSettingsAsync, RestOf(link.Options), link.Options.CompileSubjects()));
+
+    private static RestAddress? RestOf(SourceOptions link) =>
+        link.Registry.Length == 0 ? null : new RestAddress(new Uri(link.Registry), link.ReadRegistryLogin, link.TlsFiles, link.Timeout);
 }

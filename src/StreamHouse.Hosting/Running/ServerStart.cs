@@ -53,7 +53,7 @@ internal sealed class ServerStart(Surroundings host)
             IReadOnlyList<BoundListener> bound = await ListenAsync(engine, folder, listeners, peerTls, ct);
             await security.RecordRestoreAsync(engine.Broker.Recovery);
             await security.FinishAsync(host.Output, CancellationToken.None);
-            _undo.Add(new AclLoops(engine, host).DisposeAsync);
+            _undo.Add(new LinkLoops(engine, host).DisposeAsync);
             server.Announce(bound);
             _ = StopAfterLeaveAsync(server);
             return server;
@@ -272,6 +272,7 @@ internal sealed class ServerStart(Surroundings host)
     private ServerParts PartsOf(Engine engine) => new ServerParts(host.Settings)
         .Add(host.Logs).Add(host.Clock).Add(host.WrapBroker?.Invoke(engine.Broker) ?? engine.Broker).Add(engine.Broker.Peer)
         .Add(engine.Access).Add(engine.AuditTopic).Add(engine.Insight).Add(engine.Loops).Add(engine.Collector).Add(engine.Registry)
+        .Add(engine.Registry.Answers)
         .Add(new FrontEndMetrics(engine.Metrics.Meter))
         .Add(host.Nodes).Add(host.Nodes is null ? null : new NodeMetrics(engine.Metrics.Meter, host.Nodes))
         .Add(new FetchMemory(host.Settings.Get<KafkaOptions>().FetchesBytesMax, host.Clock))

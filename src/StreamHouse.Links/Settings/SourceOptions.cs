@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using System.Text.RegularExpressions;
 using StreamHouse.PlainText;
 using StreamHouse.Rpc.Tls;
 
@@ -43,6 +44,18 @@ internal sealed record SourceOptions
     [Range(typeof(long), "1048576", "68719476736")]
     public long FetchesBytesMax { get; init; } = 128L << 20;
 
+    /// <summary>The URL of the source's schema registry. Empty for a StreamHouse, and for a source without one.</summary>
+    public string Registry { get; init; } = "";
+
+    /// <summary>The user or API key at that registry. Empty for no login.</summary>
+    public string RegistryUser { get; init; } = "";
+
+    /// <summary>File with that user's password.</summary>
+    public string RegistryPasswordPath { get; init; } = "";
+
+    /// <summary>A regular expression for the subjects that follow. Empty for all.</summary>
+    public string Subjects { get; init; } = "";
+
     internal TlsFiles TlsFiles => new(TlsCertificatePath, TlsKeyPath, TlsAuthorityPath);
 
     internal bool UsesTls => Tls ?? !TlsFiles.IsEmpty;
@@ -50,17 +63,22 @@ internal sealed record SourceOptions
     internal string MechanismInForce => Mechanism.Length == 0 ? Scram256 : Mechanism.ToUpperInvariant();
 
     /// <exception cref="InvalidDataException">The file cannot be used.</exception>
-    public string ReadPassword()
+    public string ReadPassword() => PasswordPath.Length == 0 ? Password : ReadSecret(PasswordPath);
+
+    /// <summary>Returns <c>user:password</c>, or null.</summary>
+    /// <exception cref="InvalidDataException">The file cannot be used.</exception>
+    public string? ReadRegistryLogin() => RegistryUser.Length == 0 ? null : $"{RegistryUser}:{ReadSecret(RegistryPasswordPath)}";
+
+    /// <exception cref="InvalidDataException">The expression is invalid.</exception>
+    public Regex? CompileSubjects()
     {
         try
         {
-            return PasswordPath.Length == 0 ? Password
-                : TextInput.ReadSecret(PasswordPath) is { Length: > 0 } password ? password : throw new InvalidDataException();
+            return Subjects.Length == 0 ? null : new Regex($@"\A(?:{Subjects})\z", RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException or ArgumentException)
+        catch (Exception e) when (e is ArgumentException or NotSupportedException)
         {
-            // The reason of a wrong encoding would quote a byte of the password.
-            throw new InvalidDataException($"The file '{PasswordPath}' is missing, unreadable, empty, or not text.");
+            throw new InvalidDataException("it must be a regular expression without backreferences and lookarounds.", e);
         }
     }
 
@@ -96,12 +114,42 @@ internal sealed record SourceOptions
         {
             yield return $"Tls: {tls}";
         }
+        if (Registry.Length > 0 && !(Uri.TryCreate(Registry, UriKind.Absolute, out Uri? url)
+            && url is { Scheme: "http" or "https", UserInfo: "", Query: "", Fragment: "" }))
+        {
+            yield return "Registry: it must be an address such as https://registry:8081, without a login.";
+        }
+        if (RegistryUser.Length == 0 != (RegistryPasswordPath.Length == 0))
+        {
+            yield return "RegistryUser: a login needs both RegistryUser and RegistryPasswordPath.";
+        }
+        else if (ProblemOf(ReadRegistryLogin) is { } login)
+        {
+            yield return $"RegistryPasswordPath: {login}";
+        }
+        if (ProblemOf(CompileSubjects) is { } subjects)
+        {
+            yield return $"Subjects: {subjects}";
+        }
     }
 
     /// <summary>Leaves out the login.</summary>
     public override string ToString() => string.Join(',', SourceAddress.ParseList(Address) ?? []);
 
-    private static string? ProblemOf(Func<object> read)
+    private static string ReadSecret(string path)
+    {
+        try
+        {
+            return TextInput.ReadSecret(path) is { Length: > 0 } password ? password : throw new InvalidDataException();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException or ArgumentException)
+        {
+            // The reason of a wrong encoding would quote a byte of the password.
+            throw new InvalidDataException($"The file '{path}' is missing, unreadable, empty, or not text.");
+        }
+    }
+
+    private static string? ProblemOf(Func<object?> read)
     {
         try
         {

@@ -2,6 +2,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Records;
 using StreamHouse.Registry.Catalogs;
 using StreamHouse.Registry.Comparing;
+using StreamHouse.Registry.Following;
 using StreamHouse.Registry.Parsing;
 using StreamHouse.Schemas.Model;
 using StreamHouse.Services.Security;
@@ -10,9 +11,10 @@ using StreamHouse.Services.Security.Rights;
 namespace StreamHouse.Registry.Access;
 
 /// <summary>The reads of one caller. Each checks the caller's rights before it reveals whether something exists.</summary>
-internal sealed class RegistryReads(CatalogKeeper keeper, SchemaParser parser, Comparison comparison, Caller caller, CancellationToken ct)
+internal sealed class RegistryReads(
+    CatalogKeeper keeper, SchemaParser parser, Comparison comparison, LinkedSchemas links, Caller caller, CancellationToken ct)
 {
-    // A look-up with normalization parses the stored versions, so it only looks at the newest.
+    // A look-up of another spelling parses the stored versions, so it only looks at the newest.
     private const int NormalizedVersionsMax = 100;
     private const int NormalizedBytesMax = SchemaLimits.TextCharsMax;
 
@@ -52,6 +54,11 @@ internal sealed class RegistryReads(CatalogKeeper keeper, SchemaParser parser, C
             // "Not found" makes a consumer fail for good, so a copy that may be old must not say it.
             catalog = await keeper.ReadAsync().WaitAsync(ct);
         }
+        if (links.Any && !catalog.FindAll(key).Any())
+        {
+            await links.AskAsync(ct);
+            catalog = keeper.Current;
+        }
         if (Find() is { } schema)
         {
             return (catalog, schema);
@@ -73,14 +80,30 @@ internal sealed class RegistryReads(CatalogKeeper keeper, SchemaParser parser, C
             ? new(parser.InTurnAsync(() => parser.Of(catalog, schema).SerializedText, ct)) : new(schema.ReadText());
 
     /// <summary>Parses a caller's schema. The caller must be able to read what it refers to.</summary>
-    public Task<SchemaDraft> ParseAsync(Catalog catalog, SchemaSource source, bool normalize)
+    /// <remarks>A text that is invalid here counts if the subject has imported it.</remarks>
+    public async Task<SchemaDraft> ParseAsync(Catalog catalog, SchemaSource source, bool normalize, string subject = SubjectNames.Global)
     {
-        source = source with { References = [.. source.References.Select(static link => link with { Subject = SubjectNames.Check(link.Subject) })] };
-        foreach (SchemaLink link in source.References)
+        source = Admit(catalog, subject, source);
+        try
         {
-            caller.Demand(Right.ReadSubject, link.Subject);
+            return await parser.InTurnAsync(() => parser.Parse(catalog, source, normalize), ct);
         }
-        return parser.InTurnAsync(() => parser.Parse(catalog, source, normalize), ct);
+        catch (RegistryException e) when (e.Error == RegistryError.InvalidSchema && catalog.VersionsOf(subject, withDeleted: false).Any())
+        {
+            SchemaDraft text = SchemaParser.Unparsed(catalog, source);
+            if (text.FindIn(catalog, subject, withDeleted: false) is null)
+            {
+                throw;
+            }
+            return text;
+        }
+    }
+
+    /// <summary>Like <see cref="ParseAsync"/>, for a schema of another registry.</summary>
+    public Task<SchemaDraft> ParseForeignAsync(Catalog catalog, SchemaSource source, string subject)
+    {
+        source = Admit(catalog, subject, source);
+        return parser.InTurnAsync(() => parser.ParseForeign(catalog, source), ct);
     }
 
     /// <summary>Returns the version of a subject that has a schema.</summary>
@@ -89,14 +112,15 @@ internal sealed class RegistryReads(CatalogKeeper keeper, SchemaParser parser, C
         Catalog catalog = await ReadAsync(subject);
         catalog.RequireSubject(subject, withDeleted);
         normalize |= catalog.Normalizes(subject);
-        SchemaDraft draft = await ParseAsync(catalog, source, normalize);
+        SchemaDraft draft = await ParseAsync(catalog, source, normalize, subject);
         return (catalog, draft.FindIn(catalog, subject, withDeleted)
-            ?? (normalize ? await FindNormalizedAsync(catalog, subject, draft, withDeleted) : null)
+            ?? await FindSpellingAsync(catalog, subject, draft, normalize, withDeleted, needsIndexes: false)
             ?? throw new RegistryException(RegistryError.SchemaNotFound, $"Schema not found in subject '{subject}'."));
     }
 
-    /// <summary>Finds a version that was registered without normalization, and equals a normalized draft once it is normalized too.</summary>
-    public Task<SubjectVersion?> FindNormalizedAsync(Catalog catalog, string subject, SchemaDraft draft, bool withDeleted) => parser.InTurnAsync(
+    /// <summary>Finds a version that has another spelling of a draft. With <paramref name="needsIndexes"/>, its message indexes must be the same.</summary>
+    public Task<SubjectVersion?> FindSpellingAsync(
+        Catalog catalog, string subject, SchemaDraft draft, bool normalize, bool withDeleted, bool needsIndexes) => parser.InTurnAsync(
         () =>
         {
             long bytes = 0;
@@ -104,8 +128,11 @@ internal sealed class RegistryReads(CatalogKeeper keeper, SchemaParser parser, C
                 .TakeWhile(version => (bytes += catalog.SchemaOf(version).Utf8.Length) <= NormalizedBytesMax)
                 .Select(static version => (SubjectVersion?)version).FirstOrDefault(version => IsEqual(catalog.SchemaOf(version!.Value)));
 
-            bool IsEqual(StoredSchema stored) => stored.Format == draft.Source.Format && draft.Source is { Metadata: null, RuleSet: null }
-                && stored.References.ToHashSet().SetEquals(draft.Source.References) && parser.Of(catalog, stored).NormalizedText == draft.Source.Text;
+            bool IsEqual(StoredSchema stored) => stored.Format == draft.Source.Format && draft.Parsed is { } parsed
+                && (draft.Source is { Metadata: null, RuleSet: null } || (stored.RuleSet == draft.Source.RuleSet
+                    && (stored.Metadata == draft.Source.Metadata || SchemaMetadata.WithoutVersion(stored.Metadata) == draft.Source.Metadata)))
+                && (stored.References.ToHashSet().SetEquals(draft.Source.References) || draft.Source is { Format: SchemaFormat.Avro, References: [] })
+                && TryParse(catalog, stored) is { } other && parsed.IsSpellingOf(other, normalize) && (!needsIndexes || parsed.HasIndexesOf(other));
         },
         ct);
 
@@ -114,14 +141,15 @@ internal sealed class RegistryReads(CatalogKeeper keeper, SchemaParser parser, C
     {
         Catalog catalog = await ReadAsync(subject);
         CompatibilityLevel applied = level ?? catalog.LevelOf(subject);
-        if (number is > 0 or SubjectVersion.Latest && !catalog.VersionsOf(subject, withDeleted: false).Any())
+        bool isNew = !catalog.VersionsOf(subject, withDeleted: false).Any();
+        if (number > 0 && isNew)
         {
             throw new RegistryException(RegistryError.VersionNotFound, $"Subject '{subject}' has no version to compare with.");
         }
-        IEnumerable<SubjectVersion> versions = number is null
+        IEnumerable<SubjectVersion> versions = number is null || (isNew && number == SubjectVersion.Latest)
             ? Comparison.VersionsFor(catalog, subject, applied) : [catalog.RequireVersion(subject, number.Value, withDeleted: false)];
-        SchemaDraft draft = await ParseAsync(catalog, source, normalize: false);
-        return await parser.InTurnAsync(() => comparison.Explain(catalog, draft.Parsed, versions, applied), ct);
+        SchemaDraft draft = await ParseAsync(catalog, source, normalize: false, subject);
+        return await parser.InTurnAsync(() => comparison.Explain(catalog, draft.RequireParsed(), versions, applied), ct);
     }
 
     /// <summary>Compares two versions in both directions.</summary>
@@ -130,4 +158,28 @@ internal sealed class RegistryReads(CatalogKeeper keeper, SchemaParser parser, C
             () => (comparison.Explain(catalog, parser.Of(catalog, catalog.SchemaOf(to)), [from], Both),
                 LineDiff.Of(catalog.SchemaOf(from), catalog.SchemaOf(to))),
             ct);
+
+    // A reference without a context means the context of its subject, if that has such a subject.
+    private SchemaSource Admit(Catalog catalog, string subject, SchemaSource source)
+    {
+        string context = SubjectNames.ContextOf(subject);
+        List<SchemaLink> references = [.. source.References.Select(link => link with { Subject = SubjectNames.Check(Qualify(link.Subject)) })];
+        references.ForEach(link => caller.Demand(Right.ReadSubject, link.Subject));
+        return source with { References = references };
+
+        string Qualify(string name) =>
+            SubjectNames.Within(context, name) is var inside && catalog.VersionsOf(inside, withDeleted: true).Any() ? inside : name;
+    }
+
+    private ParsedSchema? TryParse(Catalog catalog, StoredSchema stored)
+    {
+        try
+        {
+            return parser.Of(catalog, stored);
+        }
+        catch (RegistryException)
+        {
+            return null;
+        }
+    }
 }

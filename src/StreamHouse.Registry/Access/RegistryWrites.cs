@@ -10,7 +10,8 @@ using StreamHouse.Services.Security.Rights;
 namespace StreamHouse.Registry.Access;
 
 /// <summary>The changes of one caller. Each checks the caller's rights, and is recorded in the audit log.</summary>
-internal sealed class RegistryWrites(CatalogKeeper keeper, RegistryReads reads, Comparison comparison, Caller caller, CancellationToken ct)
+internal sealed class RegistryWrites(
+    CatalogKeeper keeper, RegistryReads reads, Comparison comparison, bool isLinked, Caller caller, CancellationToken ct)
 {
     /// <summary>Adds a version, unless the subject has the schema.</summary>
     public async Task<Registered> RegisterAsync(string subject, SchemaSource source, bool normalize, Placement place)
@@ -18,14 +19,17 @@ internal sealed class RegistryWrites(CatalogKeeper keeper, RegistryReads reads, 
         caller.Demand(Right.WriteSubject, subject);
         Catalog catalog = await reads.ReadAsync();
         normalize |= catalog.Normalizes(subject);
-        SchemaDraft draft = await reads.ParseAsync(catalog, source, normalize);
+        SchemaDraft draft = await reads.ParseAsync(catalog, source, normalize, subject);
 
         // Serializers register at each start. That is no change, and works while the metadata is away.
         if (In(catalog, subject).FindKnown(draft, place) is { } known)
         {
             return known;
         }
-        if (normalize && place == default && await reads.FindNormalizedAsync(catalog, subject, draft, withDeleted: false) is { } equal)
+
+        // A producer whose messages have other indexes gets a version of its own, if it can.
+        bool needsIndexes = catalog.ModeOf(subject) == RegistryMode.ReadWrite;
+        if (place == default && await reads.FindSpellingAsync(catalog, subject, draft, normalize, withDeleted: false, needsIndexes) is { } equal)
         {
             return new Registered(equal, catalog.SchemaOf(equal), IsNew: false);
         }
@@ -53,13 +57,12 @@ internal sealed class RegistryWrites(CatalogKeeper keeper, RegistryReads reads, 
             // No stored schema can have a reference that is missing.
             return In(catalog, subject).CheckImport(place, static _ => false) is null;
         }
-        SchemaDraft draft = await reads.ParseAsync(catalog, source, normalize: false);
+        SchemaDraft draft = await reads.ParseForeignAsync(catalog, source, subject);
         SubjectVersion? known = In(catalog, subject).CheckImport(place, draft.IsSame);
         if (onlyChecks || (known is { } version && (version.IsDeleted || !place.IsDeleted)))
         {
             return known is null;
         }
-        draft = draft with { Source = draft.Source with { Text = source.Text } };
         Registered added = await ChangeAsync(
             AuditAction.ImportSchema, subject, (now, changes) => In(now, subject).Import(changes, draft, place), Describe);
         return added.IsNew;
@@ -95,7 +98,8 @@ internal sealed class RegistryWrites(CatalogKeeper keeper, RegistryReads reads, 
     // Ids belong to all subjects. A chosen one would change how the records of other users are read.
     private void DemandIds() => caller.Demand(Right.AlterCluster);
 
-    private Registration In(Catalog catalog, string subject) => new(catalog, subject, caller.Access.Clock.GetUtcNow().ToUnixTimeMilliseconds());
+    private Registration In(Catalog catalog, string subject) =>
+        new(catalog, subject, caller.Access.Clock.GetUtcNow().ToUnixTimeMilliseconds(), isLinked);
 
     private async Task<T> ChangeAsync<T>(AuditAction action, string subject, Func<Catalog, CatalogChanges, T> change, Func<T, string> describe)
     {

@@ -42,7 +42,7 @@ internal sealed class SchemaTrial(IBroker broker, RegistryParts parts, BrowsingT
             .FindAsync([.. Enumerable.Range(0, topic.Partitions)]);
 
         // The schemas of all these records were registered before the ranges were found.
-        TrialTally tally = new(await reads.ReadAsync(), parts.Parser, draft.Parsed, request.Keys);
+        TrialTally tally = new(await reads.ReadAsync(), parts.Parser, draft.RequireParsed(), request.Keys);
         long share = ShareOf(ranges, request.RecordsMax == 0 ? RecordsDefault : request.RecordsMax);
         bool isComplete = Array.TrueForAll(ranges, range => range.Count <= share);
         using ChunkReader reader = new(broker, caller, topic, memory, clock, ct);

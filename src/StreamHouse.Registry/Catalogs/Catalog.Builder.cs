@@ -13,6 +13,7 @@ internal sealed partial record Catalog
         private readonly ImmutableSortedDictionary<int, StoredSchema>.Builder _schemas = from.Schemas.ToBuilder();
         private readonly ImmutableSortedSet<(int, int)>.Builder _guids = from.Guids.ToBuilder(), _fingerprints = from.Fingerprints.ToBuilder();
         private readonly ImmutableDictionary<string, SubjectSettings>.Builder _settings = from.Settings.ToBuilder();
+        private readonly ImmutableDictionary<int, Guid>.Builder _removed = from.Removed.ToBuilder();
         private long _bytes = from.Bytes;
 
         /// <summary>Sets the schema of an id. Null removes it.</summary>
@@ -64,11 +65,13 @@ internal sealed partial record Catalog
             }
         }
 
+        public void NoteRemoval(int id, Guid guid) => _removed[id] = guid;
+
         public Catalog Build(long revision, long lastId) => new()
         {
             Revision = revision, LastId = lastId, Bytes = _bytes, Versions = _versions.ToImmutable(), Uses = _uses.ToImmutable(),
             Referrers = _referrers.ToImmutable(), Schemas = _schemas.ToImmutable(), Guids = _guids.ToImmutable(),
-            Fingerprints = _fingerprints.ToImmutable(), Settings = _settings.ToImmutable(),
+            Fingerprints = _fingerprints.ToImmutable(), Settings = _settings.ToImmutable(), Removed = _removed.ToImmutable(),
         };
 
         private static IEnumerable<SubjectVersion> LinksOf(StoredSchema schema) =>

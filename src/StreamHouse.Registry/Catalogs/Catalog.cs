@@ -20,7 +20,7 @@ internal sealed partial record Catalog
 
     public long Revision { get; private init; }
 
-    /// <summary>The highest id that was ever given out.</summary>
+    /// <summary>The counter of ids: the next one follows it. See <see cref="SchemaIds"/>.</summary>
     public long LastId { get; private init; }
 
     /// <summary>Roughly the memory that the catalog takes.</summary>
@@ -43,6 +43,19 @@ internal sealed partial record Catalog
 
     private ImmutableDictionary<string, SubjectSettings> Settings { get; init; } = [];
 
+    // The guids of the schemas that a linked cluster has deleted permanently.
+    private ImmutableDictionary<int, Guid> Removed { get; init; } = [];
+
+    /// <summary>The highest id that was given out here, or that a schema has.</summary>
+    public long MaxId => Math.Max(LastId, Uses.Max.Id);
+
+    public bool WasRemoved(int id, Guid guid) => Removed.TryGetValue(id, out Guid removed) && removed == guid;
+
+    public bool HasIdBetween(int first, int last) => UsesFrom(first).Take(1).Any(use => use.Id <= last);
+
+    /// <summary>Returns all versions in the order of their ids, beginning at one.</summary>
+    public IEnumerable<SubjectVersion> UsesFrom(int id) => Uses.From(new("", 0, id));
+
     public StoredSchema? Find(int id) => Schemas.GetValueOrDefault(id);
 
     /// <summary>Returns the schemas that a key names. An import can give one guid several ids.</summary>
@@ -63,7 +76,7 @@ internal sealed partial record Catalog
         Versions.DownFrom(new(subject, int.MaxValue, 0)).TakeWhile(v => v.Subject == subject).Where(v => withDeleted || !v.IsDeleted);
 
     /// <summary>Returns the versions that have a schema, including soft-deleted ones.</summary>
-    public IEnumerable<SubjectVersion> UsesOf(int id) => Uses.From(new("", 0, id)).TakeWhile(v => v.Id == id);
+    public IEnumerable<SubjectVersion> UsesOf(int id) => UsesFrom(id).TakeWhile(v => v.Id == id);
 
     /// <summary>Returns the versions of one subject that have a schema, including soft-deleted ones.</summary>
     public IEnumerable<SubjectVersion> UsesOf(int id, string subject) =>

@@ -10,7 +10,7 @@ namespace StreamHouse.Registry.Catalogs;
 /// <summary>Changes that are stored together. This is the one place that knows the format of the documents.</summary>
 internal sealed class CatalogChanges(long lastId)
 {
-    private const string SchemaKind = "schema", VersionKind = "version", SettingsKind = "settings";
+    private const string SchemaKind = "schema", VersionKind = "version", SettingsKind = "settings", RemovedKind = "removed", CounterKind = "counter";
 
     private static readonly DocumentJson Json = new(new JsonSerializerOptions(JsonSerializerDefaults.Web)
     {
@@ -36,6 +36,9 @@ internal sealed class CatalogChanges(long lastId)
                 case [VersionKind, var number, var subject]:
                     catalog.Set(subject, NumberOf(number), Read(json, Json.VersionEntry)?.ToVersion(subject, NumberOf(number)));
                     break;
+                case [RemovedKind, var id, _] when json is not null:
+                    catalog.NoteRemoval(NumberOf(id), Guid.Parse(json.Trim('"')));
+                    break;
                 case [SettingsKind, _, var subject]:
                     catalog.Set(subject, Read(json, Json.SettingsEntry)?.ToSettings() ?? SubjectSettings.None);
                     break;
@@ -45,14 +48,29 @@ internal sealed class CatalogChanges(long lastId)
 
     public void Put(StoredSchema schema)
     {
-        LastId = Math.Max(LastId, schema.Id);
+        LastId = SchemaIds.Advance(LastId, schema.Id);
         SchemaEntry entry = new(
             schema.Format.Name(), schema.ReadText(), schema.References.Count == 0 ? null : schema.References, schema.Metadata, schema.RuleSet,
             schema.Guid, schema.Fingerprint);
         _documents.Add(new(KeyOf(schema.Id), JsonSerializer.Serialize(entry, Json.SchemaEntry)));
     }
 
-    public void RemoveSchema(int id) => _documents.Add(new(KeyOf(id), null));
+    /// <summary>Removes a schema. A linked cluster remembers it, so that no link brings it back.</summary>
+    public void Remove(StoredSchema schema)
+    {
+        _documents.Add(new(KeyOf(schema.Id), null));
+        if (LastId >= SchemaIds.LinkedMin)
+        {
+            _documents.Add(new(string.Create(CultureInfo.InvariantCulture, $"{RemovedKind}:{schema.Id}:"), $"\"{schema.Guid}\""));
+        }
+    }
+
+    /// <summary>Moves the counter of ids. The document only raises the revision, so that the other servers notice.</summary>
+    public void MoveCounter(int place)
+    {
+        LastId = place;
+        _documents.Add(new($"{CounterKind}::", place.ToString(CultureInfo.InvariantCulture)));
+    }
 
     public void Put(SubjectVersion version) => _documents.Add(
         new(KeyOf(version), JsonSerializer.Serialize(new VersionEntry(version.Id, version.IsDeleted, version.RegisteredAtMs), Json.VersionEntry)));

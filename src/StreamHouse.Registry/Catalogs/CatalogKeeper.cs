@@ -74,13 +74,14 @@ internal sealed class CatalogKeeper(ISchemaStore store, RegistryOptions options,
     /// <summary>Changes the registry. The change is in <see cref="Current"/> when the task completes.</summary>
     /// <param name="change">Decides on the changes from the newest catalog. It is called again if another server changes that meanwhile.</param>
     /// <param name="ct">Cancels the wait for earlier changes.</param>
+    /// <param name="asksStore">Whether to read the metadata first. Otherwise the last copy may decide that nothing changes.</param>
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.TimedOut"/> if the metadata did not respond. The outcome is unknown.</exception>
-    public async Task<T> ChangeAsync<T>(Func<Catalog, CatalogChanges, T> change, CancellationToken ct)
+    public async Task<T> ChangeAsync<T>(Func<Catalog, CatalogChanges, T> change, CancellationToken ct, bool asksStore = true)
     {
         await _changing.WaitAsync(ct);
         try
         {
-            for (Catalog before = IsComplete ? Current : await ReadAsync(); ; before = await ReadAsync())
+            for (Catalog before = IsComplete || (_isLoaded && !asksStore) ? Current : await ReadAsync(); ; before = await ReadAsync())
             {
                 ct.ThrowIfCancellationRequested();
                 CatalogChanges changes = new(before.LastId);

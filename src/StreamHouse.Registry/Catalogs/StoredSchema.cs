@@ -45,6 +45,8 @@ internal sealed class StoredSchema(int id, Guid guid, Guid fingerprint, SchemaSo
         + References.Sum(static link => 200L + (2 * (link.Name.Length + link.Subject.Length)));
 
     public string ReadText() => Encoding.UTF8.GetString(Utf8);
+
+    public SchemaSource ToSource() => new(Format, ReadText(), References) { Metadata = Metadata, RuleSet = RuleSet };
 }
 
 /// <summary>A version of a subject.</summary>

@@ -34,6 +34,18 @@ internal static class SubjectNames
     public static string ContextOf(string name) =>
         name.StartsWith(":.", StringComparison.Ordinal) && name.IndexOf(':', 1) is > 0 and var end ? name[1..end] : ".";
 
+    /// <summary>Puts a name into a context, unless it has one.</summary>
+    public static string Within(string context, string name) => WithoutDefaultContext(
+        name.StartsWith(":.", StringComparison.Ordinal) || name.StartsWith(AllContexts, StringComparison.Ordinal) ? name : $":{context}:{name}");
+
+    /// <summary>Whether the records of a topic may use a subject. Only the name of another topic's keys or values rules that out.</summary>
+    public static bool MayServe(string subject, string topic)
+    {
+        string name = ContextOf(subject) is not "." and var context ? subject[(context.Length + 2)..] : subject;
+        return name == $"{topic}-key" || name == $"{topic}-value"
+            || !(name.EndsWith("-key", StringComparison.Ordinal) || name.EndsWith("-value", StringComparison.Ordinal));
+    }
+
     private static string WithoutDefaultContext(string name)
     {
         ReadOnlySpan<char> rest = name;

@@ -58,7 +58,7 @@ internal static class Deletion
         }
         foreach (int id in versions.Select(static v => v.Id).Distinct().Where(id => isPermanent && !catalog.UsesOf(id).Any(Stays)))
         {
-            changes.RemoveSchema(id);
+            changes.Remove(catalog.Find(id)!);
         }
         return versions.ConvertAll(static v => v.Number);
 

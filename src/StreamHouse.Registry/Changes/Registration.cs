@@ -1,3 +1,4 @@
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Registry.Catalogs;
 using StreamHouse.Registry.Comparing;
 using StreamHouse.Registry.Parsing;
@@ -11,7 +12,7 @@ internal readonly record struct Placement(int Id, int Version, Guid? Guid = null
 internal sealed record Registered(SubjectVersion Version, StoredSchema Schema, bool IsNew);
 
 /// <summary>Decides how a schema becomes a version of a subject.</summary>
-internal sealed class Registration(Catalog catalog, string subject, long nowMs)
+internal sealed class Registration(Catalog catalog, string subject, long nowMs, bool isLinked = false)
 {
     // A single import must not use up the numbers.
     private const int ImportedNumberMax = 2_000_000_000;
@@ -53,13 +54,13 @@ internal sealed class Registration(Catalog catalog, string subject, long nowMs)
         }
         RequireReferences(draft, withDeleted: false);
         CompatibilityLevel level = catalog.LevelOf(subject);
-        if (comparison.Compare(catalog, draft.Parsed, Comparison.VersionsFor(catalog, subject, level), level).Faults is [_, ..] faults)
+        if (comparison.Compare(catalog, draft.RequireParsed(), Comparison.VersionsFor(catalog, subject, level), level).Faults is [_, ..] faults)
         {
             throw new RegistryException(
                 RegistryError.Incompatible,
                 $"The schema is incompatible with an earlier version of subject '{subject}' at the level {level.Name()}. {string.Join(' ', faults)}");
         }
-        StoredSchema schema = catalog.FindEqual(draft.Fingerprint).FirstOrDefault(draft.IsSame) ?? Add(changes, draft, NextId(), guid: null);
+        StoredSchema schema = catalog.FindEqual(draft.Fingerprint).FirstOrDefault(draft.IsSame) ?? Add(changes, draft, NextId(changes), guid: null);
         return Add(changes, schema, NextNumber(), isDeleted: false);
     }
 
@@ -116,8 +117,22 @@ internal sealed class Registration(Catalog catalog, string subject, long nowMs)
 
     private int NextNumber() => catalog.VersionsOf(subject, withDeleted: true).FirstOrDefault().Number + 1;
 
-    private int NextId() => catalog.LastId < int.MaxValue
-        ? (int)catalog.LastId + 1 : throw new RegistryException(RegistryError.NotPermitted, "The registry has given out all ids.");
+    private int NextId(CatalogChanges changes)
+    {
+        if (isLinked && catalog.LastId < SchemaIds.LinkedMin)
+        {
+            changes.MoveCounter(SchemaIds.Draw(catalog));
+        }
+        for (long id = changes.LastId + 1; id <= int.MaxValue; id++)
+        {
+            if (catalog.Find((int)id) is null)
+            {
+                Invariant.Check(!isLinked || id > SchemaIds.LinkedMin, "A linked cluster gives out no id that a source counts up to.");
+                return (int)id;
+            }
+        }
+        throw new RegistryException(RegistryError.NotPermitted, "The registry has given out all ids.");
+    }
 
     // The draft was parsed with an earlier catalog.
     private void RequireReferences(SchemaDraft draft, bool withDeleted)

@@ -5,11 +5,15 @@ namespace StreamHouse.Registry.Parsing;
 
 /// <summary>A client's schema that is parsed, and not stored yet.</summary>
 /// <param name="Source">The content to store.</param>
-/// <param name="Parsed">The parsed schema.</param>
+/// <param name="Parsed">The parsed schema. Null if it comes from another registry, and this one cannot parse it.</param>
 /// <param name="Referenced">The ids of the schemas that its references stood for when it was parsed.</param>
-internal sealed record SchemaDraft(SchemaSource Source, ParsedSchema Parsed, IReadOnlyList<int> Referenced)
+internal sealed record SchemaDraft(SchemaSource Source, ParsedSchema? Parsed, IReadOnlyList<int> Referenced)
 {
-    public Guid Fingerprint { get; } = SchemaHashes.FingerprintOf(Parsed, Source.References);
+    public Guid Fingerprint { get; } =
+        SchemaHashes.FingerprintOf(Source.Format, Parsed?.Identity ?? SchemaHashes.IdentityOfText(Source), Source.References);
+
+    public ParsedSchema RequireParsed() =>
+        Parsed ?? throw new RegistryException(RegistryError.InvalidSchema, "The schema is invalid. It can only be imported.");
 
     /// <summary>Whether a stored schema has the same content, metadata and rules.</summary>
     public bool IsSame(StoredSchema stored) =>

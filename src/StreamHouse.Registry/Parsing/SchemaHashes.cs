@@ -10,11 +10,11 @@ namespace StreamHouse.Registry.Parsing;
 internal static class SchemaHashes
 {
     /// <summary>Returns the hash that equal schemas share.</summary>
-    public static Guid FingerprintOf(ParsedSchema schema, IEnumerable<SchemaLink> references)
+    public static Guid FingerprintOf(SchemaFormat format, string identity, IEnumerable<SchemaLink> references)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        Add(hash, (int)schema.Format);
-        AddWithLength(hash, schema.Identity);
+        Add(hash, (int)format);
+        AddWithLength(hash, identity);
         foreach (SchemaLink link in references.OrderBy(static link => link.Name, StringComparer.Ordinal))
         {
             AddWithLength(hash, link.Name);
@@ -22,6 +22,19 @@ internal static class SchemaHashes
             Add(hash, link.Version);
         }
         return Finish(hash);
+    }
+
+    /// <summary>Returns the identity of a schema that cannot be parsed: its text without the white space outside of strings.</summary>
+    public static string IdentityOfText(SchemaSource source)
+    {
+        StringBuilder kept = new("unparsed ");
+        bool isQuoted = false, isEscaped = false;
+        foreach (char c in source.Text)
+        {
+            kept.Append(c, isQuoted || c is not (' ' or '\t' or '\r' or '\n') ? 1 : 0);
+            (isQuoted, isEscaped) = (isQuoted != (c == '"' && !isEscaped), c == '\\' && !isEscaped);
+        }
+        return kept.ToString();
     }
 
     /// <summary>Returns the guid, by the protocol's rule. Nothing else relies on its MD5.</summary>

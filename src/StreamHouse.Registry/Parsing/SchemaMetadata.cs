@@ -1,12 +1,13 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using StreamHouse.Registry.Catalogs;
 
 namespace StreamHouse.Registry.Parsing;
 
 /// <summary>Handles Confluent's <c>metadata</c> and <c>ruleSet</c>. The registry stores them for the clients, and runs no rule.</summary>
-internal static class SchemaMetadata
+internal static partial class SchemaMetadata
 {
     private const int CharsMax = 64 * 1024;
 
@@ -43,6 +44,10 @@ internal static class SchemaMetadata
         }
     }
 
+    /// <summary>Removes the version number that Confluent's registry adds to the properties.</summary>
+    public static string? WithoutVersion(string? metadata) =>
+        metadata is null ? null : Tidy(VersionProperty().Replace(metadata, ""));
+
     /// <summary>Whether the metadata has all of these properties.</summary>
     public static bool Has(string? metadata, IEnumerable<(string? Key, string? Value)> wanted)
     {
@@ -62,6 +67,12 @@ internal static class SchemaMetadata
         }
         return texts;
     }
+
+    // It matches the tidy form, with the comma before or after the property.
+    [GeneratedRegex("""
+        ,"confluent:version":"\d+"|(?<=\{)"confluent:version":"\d+",?
+        """)]
+    private static partial Regex VersionProperty();
 
     private static IEnumerable<string> Flatten(JsonElement element) => element.ValueKind switch
     {

@@ -62,6 +62,33 @@ internal sealed class SchemaParser : IDisposable
             : throw TooLarge($"The schema has more than {SchemaLimits.TextCharsMax} characters when it is printed.");
     }
 
+    /// <summary>
+    /// Parses a schema of another registry, and keeps its text. Registries differ in what they accept, and records need their schema even so. So an
+    /// invalid text gives a draft that is not parsed.
+    /// </summary>
+    /// <exception cref="RegistryException">The schema is too large, or a reference or the metadata is invalid.</exception>
+    public SchemaDraft ParseForeign(Catalog catalog, SchemaSource source)
+    {
+        try
+        {
+            SchemaDraft draft = Parse(catalog, source, normalize: false);
+            return draft with { Source = draft.Source with { Text = source.Text } };
+        }
+        catch (RegistryException e) when (e.Error == RegistryError.InvalidSchema && !string.IsNullOrWhiteSpace(source.Text))
+        {
+            return Unparsed(catalog, source);
+        }
+    }
+
+    /// <summary>Returns a draft with the text as it is.</summary>
+    public static SchemaDraft Unparsed(Catalog catalog, SchemaSource source)
+    {
+        List<SchemaLink> links = [.. source.References.Select(link => Pin(catalog, link)).Distinct()];
+        return new SchemaDraft(
+            source with { References = links, Metadata = SchemaMetadata.Tidy(source.Metadata), RuleSet = SchemaMetadata.Tidy(source.RuleSet) },
+            Parsed: null, [.. links.Select(link => SchemaOf(catalog, link).Id)]);
+    }
+
     /// <summary>Returns a stored schema, parsed.</summary>
     /// <exception cref="RegistryException">This program cannot parse what another one has stored.</exception>
     public ParsedSchema Of(Catalog catalog, StoredSchema schema) =>

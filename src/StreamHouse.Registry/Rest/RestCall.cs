@@ -13,7 +13,7 @@ using StreamHouse.Services.Security.Web;
 namespace StreamHouse.Registry.Rest;
 
 /// <summary>One request to the registry's routes: its parameters, its body and its response.</summary>
-internal sealed class RestCall(HttpContext context, RegistryParts parts)
+internal sealed class RestCall(HttpContext context, RegistryParts parts, string? subjectContext)
 {
     // A schema of the largest size fits, even if each of its characters is escaped.
     private const int BodyBytesMax = (6 * SchemaLimits.TextCharsMax) + (1 << 20);
@@ -32,6 +32,17 @@ internal sealed class RestCall(HttpContext context, RegistryParts parts)
 
     /// <summary>Whether the request includes soft-deleted versions.</summary>
     public bool WithDeleted => Flag("deleted") || Flag("deletedOnly");
+
+    /// <summary>Whether the client takes fields that it does not know. Python's client names only its version in requests without a body.</summary>
+    public bool TakesAllFields => parts.Options.AlwaysSendsAllFields || context.Request.Headers.ContainsKey("Confluent-Client-Version")
+        || string.Equals(context.Request.Headers["Confluent-Accept-Unknown-Properties"], "true", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>The start of the names that a list selects.</summary>
+    public string SubjectPrefix => SubjectNames.PrefixOf(
+        subjectContext is null ? Text("subjectPrefix") : SubjectNames.Within(subjectContext, SubjectNames.PrefixOf(Text("subjectPrefix"))));
+
+    /// <summary>Whether a subject is in the context that the path names, if it names one.</summary>
+    public bool Covers(string subject) => subjectContext is null || SubjectNames.ContextOf(subject) == subjectContext;
 
     public static int VersionOf(string text) =>
         text.Equals("latest", StringComparison.OrdinalIgnoreCase) ? SubjectVersion.Latest
@@ -74,7 +85,7 @@ internal sealed class RestCall(HttpContext context, RegistryParts parts)
     public async Task WriteSchemaAsync(Catalog catalog, StoredSchema schema, SubjectVersion? version)
     {
         string text = await TextOfAsync(catalog, schema);
-        await WriteAsync(json => RestResponse.WriteSchema(json, schema, text, version, Flag("fetchMaxId") ? catalog.LastId : null));
+        await WriteAsync(json => RestResponse.WriteSchema(json, schema, text, TakesAllFields, version, Flag("fetchMaxId") ? catalog.MaxId : null));
     }
 
     /// <summary>Writes only the text of a schema.</summary>

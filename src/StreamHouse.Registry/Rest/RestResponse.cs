@@ -50,7 +50,8 @@ internal static class RestResponse
     }
 
     /// <summary>Writes a schema, with its version if it has one.</summary>
-    public static void WriteSchema(Utf8JsonWriter json, StoredSchema schema, string text, SubjectVersion? of = null, long? lastId = null)
+    public static void WriteSchema(
+        Utf8JsonWriter json, StoredSchema schema, string text, bool withAllFields, SubjectVersion? of = null, long? lastId = null)
     {
         json.WriteStartObject();
         if (of is { } version)
@@ -58,10 +59,16 @@ internal static class RestResponse
             json.WriteString("subject", version.Subject);
             json.WriteNumber("version", version.Number);
             json.WriteNumber("id", schema.Id);
-            json.WriteNumber("ts", version.RegisteredAtMs);
-            json.WriteBoolean("deleted", version.IsDeleted);
+            if (withAllFields)
+            {
+                json.WriteNumber("ts", version.RegisteredAtMs);
+                json.WriteBoolean("deleted", version.IsDeleted);
+            }
         }
-        json.WriteString("guid", schema.Guid);
+        if (withAllFields)
+        {
+            json.WriteString("guid", schema.Guid);
+        }
         if (schema.Format != SchemaFormat.Avro)
         {
             json.WriteString("schemaType", schema.Format.Name());

@@ -39,9 +39,15 @@ internal static class RestRoutes
         string[] path = Array.ConvertAll(
             (sent.StartsWith('/') ? sent : context.Request.Path.ToUriComponent()).Split('/', StringSplitOptions.RemoveEmptyEntries),
             Uri.UnescapeDataString);
+        string? subjectContext = null;
+        if (path is ["contexts", var name, _, ..] && !name.Trim(':').Contains(':', StringComparison.Ordinal))
+        {
+            subjectContext = name.Trim(':') is ['.', ..] dotted ? dotted : $".{name.Trim(':')}";
+            path = Qualify(subjectContext, path[2..], context.Request.Method);
+        }
         if (Find(context.Request.Method, path) is { } handler)
         {
-            return handler(new RestCall(context, parts));
+            return handler(new RestCall(context, parts, subjectContext));
         }
         string[] allowed = Array.FindAll(Methods, method => Find(method, path) is not null);
         context.Response.Headers.Allow = allowed;
@@ -49,6 +55,15 @@ internal static class RestRoutes
             ? new BadHttpRequestException("The schema registry has no such route.", StatusCodes.Status404NotFound)
             : new BadHttpRequestException($"The route takes {string.Join(" and ", allowed)}.", StatusCodes.Status405MethodNotAllowed);
     }
+
+    // A context has no settings of its own. It shows those of the registry, and must not change them.
+    private static string[] Qualify(string context, string[] path, string method) => path switch
+    {
+        ["subjects" or "config" or "mode", var subject, .. var below] => [path[0], SubjectNames.Within(context, subject), .. below],
+        ["compatibility", "subjects", var subject, .. var below] => [path[0], path[1], SubjectNames.Within(context, subject), .. below],
+        ["config" or "mode"] when method != Get => [path[0], $":{context}:"],
+        _ => path,
+    };
 
     private static Handler? Find(string method, string[] path) => (method, path) switch
     {

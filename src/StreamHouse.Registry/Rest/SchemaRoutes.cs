@@ -37,7 +37,7 @@ internal static class SchemaRoutes
         (bool onlyLatest, bool withDeleted) = (call.Flag("latestOnly"), call.WithDeleted);
         await call.WriteListAsync(
             SubjectRoutes.Select(call, catalog).Where(version => !onlyLatest || version == catalog.RequireSubject(version.Subject, withDeleted)),
-            (json, version) => RestResponse.WriteSchema(json, catalog.SchemaOf(version), catalog.SchemaOf(version).ReadText(), version));
+            (json, v) => RestResponse.WriteSchema(json, catalog.SchemaOf(v), catalog.SchemaOf(v).ReadText(), call.TakesAllFields, v));
     }
 
     // The uses of a schema change, so they need the newest catalog.
@@ -45,6 +45,6 @@ internal static class SchemaRoutes
     {
         await call.Reads.ReadAsync();
         (Catalog catalog, StoredSchema schema) = await call.Reads.GetAsync(key);
-        return call.Reads.Visible(catalog.UsesOf(schema.Id), call.WithDeleted);
+        return call.Reads.Visible(catalog.UsesOf(schema.Id), call.WithDeleted).Where(version => call.Covers(version.Subject));
     }
 }

@@ -11,10 +11,10 @@ internal static class SubjectRoutes
     /// <summary>Returns the versions that the parameters <c>subjectPrefix</c> and <c>deleted</c> select, if the caller may read them.</summary>
     public static IEnumerable<SubjectVersion> Select(RestCall call, Catalog catalog)
     {
-        string prefix = SubjectNames.PrefixOf(call.Text("subjectPrefix"));
+        string prefix = call.SubjectPrefix;
         return call.Reads.Visible(
             catalog.Versions.From(new(prefix, 0, 0)).TakeWhile(version => version.Subject.StartsWith(prefix, StringComparison.Ordinal)),
-            call.WithDeleted);
+            call.WithDeleted).Where(version => call.Covers(version.Subject));
     }
 
     public static async Task ListAsync(RestCall call)
@@ -70,9 +70,19 @@ internal static class SubjectRoutes
         // Some clients send -1 for "none".
         Placement place = new(Math.Max(0, body.Id ?? 0), Math.Max(0, body.Version ?? 0));
         Registered added = await call.Writes.RegisterAsync(subject, body.ToSource(), call.Flag("normalize"), place);
+        if (!call.TakesAllFields && added.Schema is { Metadata: null, RuleSet: null })
+        {
+            await call.WriteAsync(json =>
+            {
+                json.WriteStartObject();
+                json.WriteNumber("id", added.Schema.Id);
+                json.WriteEndObject();
+            });
+            return;
+        }
 
         // Python's client keeps this text for its deserializers, which need Protobuf in the form that it was sent in.
-        await call.WriteAsync(json => RestResponse.WriteSchema(json, added.Schema, body.Schema!, added.Version));
+        await call.WriteAsync(json => RestResponse.WriteSchema(json, added.Schema, body.Schema!, call.TakesAllFields, added.Version));
     });
 
     public static Task LookupAsync(RestCall call, string subject) => call.WithBodyAsync(async body =>

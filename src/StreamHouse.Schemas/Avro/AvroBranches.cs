@@ -23,6 +23,11 @@ internal sealed class AvroBranches
         }
     }
 
+    /// <summary>Returns the name that marks a branch in plain JSON, or null. Without it, bytes would come back as the union's string.</summary>
+    public string? MarkOf(AvroType branch) =>
+        branch.Kind is AvroKind.Bytes or AvroKind.Fixed && branch.Logical?.Form != AvroForm.Decimal && PositionOf(new("", "string")) >= 0
+            ? $"${branch.BranchName}" : null;
+
     /// <summary>Returns the position of a branch, or -1.</summary>
     public int PositionOf(AvroName name) => _positions.GetValueOrDefault(name, -1);
 

@@ -8,7 +8,8 @@ using StreamHouse.Schemas.Model;
 namespace StreamHouse.Schemas.Avro;
 
 /// <summary>Turns Avro's binary encoding into plain JSON. A union is shown as its value, without the name of its branch.</summary>
-internal sealed class AvroDecoder(AvroType root) : IValueDecoder
+/// <param name="marksBytes">Whether to mark the branches that <see cref="AvroEncoder"/> would take for strings.</param>
+internal sealed class AvroDecoder(AvroType root, bool marksBytes = false) : IValueDecoder
 {
     /// <summary>Parses a schema that was uploaded for a topic.</summary>
     /// <exception cref="InvalidDataException">The schema is invalid.</exception>
@@ -16,7 +17,7 @@ internal sealed class AvroDecoder(AvroType root) : IValueDecoder
 
     public void Decode(ArraySegment<byte> value, bool isFramed, Utf8JsonWriter json)
     {
-        Walk walk = new(value, json);
+        Walk walk = new(value, json, marksBytes);
         walk.Write(root);
         if (!walk.IsAtEnd)
         {
@@ -24,7 +25,7 @@ internal sealed class AvroDecoder(AvroType root) : IValueDecoder
         }
     }
 
-    private ref struct Walk(ReadOnlySpan<byte> value, Utf8JsonWriter json)
+    private ref struct Walk(ReadOnlySpan<byte> value, Utf8JsonWriter json, bool marksBytes)
     {
         private AvroInput _input = new(value);
 
@@ -34,7 +35,16 @@ internal sealed class AvroDecoder(AvroType root) : IValueDecoder
         {
             while (type.Kind == AvroKind.Union)
             {
-                type = type.Branches[ReadIndex(type.Branches.Length)];
+                AvroType union = type;
+                type = union.Branches[ReadIndex(union.Branches.Length)];
+                if (marksBytes && type.Kind is AvroKind.Bytes or AvroKind.Fixed && union.BranchIndex.MarkOf(type) is { } mark)
+                {
+                    json.WriteStartObject();
+                    json.WritePropertyName(mark);
+                    WriteScalar(type);
+                    json.WriteEndObject();
+                    return;
+                }
             }
             switch (type.Kind)
             {

@@ -167,6 +167,14 @@ internal sealed class AvroEncoder(long stepsLeft)
     // The first branch that fits wins. The second round tries the branches that would round a number or take a text for bytes.
     private bool WriteBare(AvroType union, JsonElement json, Dialect dialect, int depth)
     {
+        if (dialect == Dialect.Plain && json.ValueKind == JsonValueKind.Object && json.GetPropertyCount() == 1
+            && json.EnumerateObject().First() is { Name: ['$', .. var name] } marked
+            && union.BranchIndex.PositionOf(AvroName.Of(name, "")) is >= 0 and var position
+            && union.BranchIndex.MarkOf(union.Branches[position]) is not null)
+        {
+            _output.WriteLong(position);
+            return Write(union.Branches[position], marked.Value, dialect, depth);
+        }
         int start = _output.Length, tried = 0;
         for (int round = 0; round < 2; round++)
         {

@@ -143,8 +143,10 @@ internal sealed class AvroParser(IReadOnlyDictionary<AvroName, AvroType> referen
         }
         if (name.Space != "" && name.Space != space)
         {
-            // Java checked no namespace before Avro 1.12, so registries have many with hyphens.
-            Array.ForEach(name.Space.Replace('-', '_').Split('.'), part => CheckName(part, "part of a namespace"));
+            // Java checked no namespace before Avro 1.12, so registries have many with hyphens, and with parts that begin with a digit.
+            Array.ForEach(
+                name.Space.Replace('-', '_').Split('.'),
+                part => CheckName(part is [>= '0' and <= '9', ..] ? $"_{part[1..]}" : part, "part of a namespace"));
         }
         if (!isLenient && name.Space == "" && AvroType.KindOf(name.Short) <= AvroKind.String)
         {

@@ -22,7 +22,7 @@ internal sealed class AvroPayloadType(AvroType root) : PayloadType
         {
             throw new InvalidDataException($"{fault.Field}: {fault.Problem}");
         }
-        new AvroDecoder(root).Decode(IsRaw ? WithLength(payload) : payload, isFramed: true, json);
+        new AvroDecoder(root, marksBytes: true).Decode(IsRaw ? WithLength(payload) : payload, isFramed: true, json);
     }
 
     public override byte[] Encode(ReadOnlyMemory<byte> json)

@@ -8,7 +8,7 @@ internal sealed class AvroSchema : ParsedSchema
     private readonly AvroScope _scope;
     private readonly AvroType[] _defined;
     private readonly AvroPayloadType _payload;
-    private string? _normalizedText;
+    private string? _normalizedText, _resolvedText;
 
     private AvroSchema(AvroType root, AvroType[] defined, AvroScope references, string? sent)
     {
@@ -38,6 +38,9 @@ internal sealed class AvroSchema : ParsedSchema
         return new AvroSchema(root, [.. parser.Defined.Values], scope, references.Count > 0 ? text : null);
     }
 
+    /// <summary>Java's serializers send a generated class's schema with the types of its references written out.</summary>
+    public override bool IsSpellingOf(ParsedSchema other, bool normalize) => Resolve() == ((AvroSchema)other).Resolve();
+
     public override IReadOnlyList<SchemaFault> FindFaults(ParsedSchema writer) => AvroComparison.FindFaults(Root, ((AvroSchema)writer).Root);
 
     public override IReadOnlyList<SchemaFault> FindWarnings(ParsedSchema earlier) => AvroComparison.FindWarnings(Root, ((AvroSchema)earlier).Root);
@@ -46,4 +49,17 @@ internal sealed class AvroSchema : ParsedSchema
 
     /// <summary>Finds only the main type, because a payload cannot say that it has another one.</summary>
     public override PayloadType? Find(string name) => name == "" || name == _payload.Name || name == Root.Name.Short ? _payload : null;
+
+    private string Resolve()
+    {
+        try
+        {
+            return _resolvedText ??= AvroPrinter.Print(Root, _scope.Types.Values.Concat(_defined), sorts: true);
+        }
+        catch (InvalidDataException)
+        {
+            // No client can send a text that exceeds the limits.
+            return _resolvedText = NormalizedText;
+        }
+    }
 }

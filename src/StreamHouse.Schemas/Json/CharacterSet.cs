@@ -53,10 +53,21 @@ internal sealed class CharacterSet
         'd' => Digit,
         'w' => Word,
         's' => Space,
-        'D' or 'W' or 'S' when OfEscape(char.ToLowerInvariant(letter))!.Ranges is var ranges =>
-            new([.. ranges.Select(range => range.Last + 1).Prepend(0).Zip(ranges.Select(range => range.First - 1).Append(0x10FFFF))]),
+        'D' or 'W' or 'S' => OfEscape(char.ToLowerInvariant(letter))!.Invert(),
         _ => null,
     };
+
+    /// <summary>Returns one of Java's classes of ASCII, or null.</summary>
+    public static CharacterSet? OfPosix(string name, bool isNegated)
+    {
+        string? ends = name switch
+        {
+            "Lower" => "az", "Upper" => "AZ", "Alpha" => "AZaz", "Digit" => "09", "Alnum" => "09AZaz", "XDigit" => "09AFaf", "ASCII" => "\0\x7f",
+            "Punct" => "!/:@[`{~", "Graph" => "!~", "Print" => " ~", "Blank" => "\t\t  ", "Space" => "\t\r  ", _ => null,
+        };
+        CharacterSet? set = ends is null ? null : new([.. ends.Chunk(2).Select(pair => ((int)pair[0], (int)pair[1]))]);
+        return isNegated ? set?.Invert() : set;
+    }
 
     public static CharacterSet? OfCategory(string name, bool isNegated)
     {
@@ -91,4 +102,7 @@ internal sealed class CharacterSet
 
         return _isNegated != (Categories != 0 && ((Categories >> (int)CharUnicodeInfo.GetUnicodeCategory(character)) & 1) != 0);
     }
+
+    private CharacterSet Invert() =>
+        new([.. Ranges.Select(range => range.Last + 1).Prepend(0).Zip(Ranges.Select(range => range.First - 1).Append(0x10FFFF))]);
 }

@@ -8,7 +8,7 @@ namespace StreamHouse.Schemas.Json;
 internal sealed class JsonSchemaDocument : ParsedSchema
 {
     /// <summary>Each level of a payload takes two levels of its schema.</summary>
-    private static readonly JsonDocumentOptions Options = new() { MaxDepth = (2 * JsonValues.DepthMax) + 8, AllowDuplicateProperties = false };
+    private static readonly JsonDocumentOptions Options = new() { MaxDepth = (2 * JsonValues.DepthMax) + 8 };
 
     private static readonly UTF8Encoding StrictUtf8 = new(false, throwOnInvalidBytes: true);
 
@@ -39,8 +39,9 @@ internal sealed class JsonSchemaDocument : ParsedSchema
         JsonElement root;
         try
         {
+            // The print has no repeated names.
+            text = JsonText.Print(JsonElement.Parse(StrictUtf8.GetBytes(text), Options), sortsKeys: false);
             root = JsonElement.Parse(StrictUtf8.GetBytes(text), Options);
-            text = JsonText.Print(root, sortsKeys: false);
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or EncoderFallbackException)
         {
@@ -51,6 +52,10 @@ internal sealed class JsonSchemaDocument : ParsedSchema
 
         return new(text, new SchemaSource(root, [.. references.Select(reference => (reference.Name, SourceOf(reference)))]));
     }
+
+    /// <summary>Java prints numbers anew, such as <c>1E-7</c> for <c>0.0000001</c>.</summary>
+    public override bool IsSpellingOf(ParsedSchema other, bool normalize) =>
+        JsonText.SpellingOf(_source.Top.Root, normalize) == JsonText.SpellingOf(((JsonSchemaDocument)other)._source.Top.Root, normalize);
 
     public override IReadOnlyList<SchemaFault> FindFaults(ParsedSchema writer) => SchemaComparer.FindFaults(((JsonSchemaDocument)writer).Root, Root);
 

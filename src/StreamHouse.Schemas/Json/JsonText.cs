@@ -14,6 +14,9 @@ internal static class JsonText
     /// <summary>Returns a text that equal values share.</summary>
     public static string KeyOf(JsonElement value) => Append(new StringBuilder(), value, sortsKeys: true, isKey: true).ToString();
 
+    /// <summary>Like <see cref="Print"/>, but equal numbers have one spelling.</summary>
+    public static string SpellingOf(JsonElement value, bool sortsKeys) => Append(new StringBuilder(), value, sortsKeys, isKey: true).ToString();
+
     /// <summary>Shortens a user's text for a message, and escapes its control characters.</summary>
     public static string Shown(string text)
     {
@@ -28,7 +31,10 @@ internal static class JsonText
         {
             case JsonValueKind.Object:
                 text.Append('{');
+
+                // A repeated name keeps its first position and its last value, as in Confluent's parser.
                 IEnumerable<JsonProperty> members = value.EnumerateObject();
+                members = value.GetPropertyCount() > 1 ? members.GroupBy(member => member.Name, (_, all) => all.Last()) : members;
                 foreach (JsonProperty member in sortsKeys ? members.OrderBy(member => member.Name, StringComparer.Ordinal) : members)
                 {
                     Append(Escape(text.Append(separator).Append('"'), member.Name).Append("\":"), member.Value, sortsKeys, isKey);

@@ -18,12 +18,13 @@ internal abstract record PatternTerm
     public sealed record Look(PatternTerm Body, bool IsBehind, bool IsNegative) : PatternTerm;
 }
 
-/// <summary>Parses the regular expressions of ECMA-262, without backreferences.</summary>
+/// <summary>Parses the regular expressions of ECMA-262, without backreferences. It also takes the commonest forms of Java's.</summary>
 internal sealed class PatternParser(string text)
 {
     private const int DepthMax = 50;
 
     private int _at;
+    private bool _ignoresCase;
 
     /// <exception cref="FormatException">The pattern is invalid.</exception>
     public PatternTerm Parse() => ReadChoice(0) is var term && _at == text.Length ? term : throw new FormatException("a ) has no (");
@@ -33,6 +34,12 @@ internal sealed class PatternParser(string text)
         List<List<PatternTerm>> sequences = depth <= DepthMax ? [[]] : throw new FormatException($"groups are nested more than {DepthMax} deep");
         while (_at < text.Length && text[_at] != ')')
         {
+            if (Take("(?i)"))
+            {
+                _ignoresCase = true;
+                continue;
+            }
+
             if (Take("|"))
             {
                 sequences.Add([]);
@@ -82,22 +89,40 @@ internal sealed class PatternParser(string text)
 
     private PatternTerm ReadAtom(int depth) =>
         Take("^") || Take("$") || Take(@"\b") || Take(@"\B") ? new PatternTerm.Anchor(text[_at - 1])
+        : Take(@"\A") || Take(@"\z") ? new PatternTerm.Anchor(text[_at - 1] == 'A' ? '^' : '$')
         : Take("(") ? ReadGroup(depth)
-        : new PatternTerm.Characters(Take(".") ? CharacterSet.Dot : Take("[") ? ReadClass() : ReadNamedSet() ?? CharacterSet.Of(ReadCharacter()));
+        : new PatternTerm.Characters(Take(".") ? CharacterSet.Dot : Take("[") ? ReadClass() : ReadNamedSet() ?? ReadLiteral());
+
+    private CharacterSet ReadLiteral() => ReadCharacter() is var c && _ignoresCase ? new(Fold([(c, c)])) : CharacterSet.Of(c);
+
+    // As in Java, only the letters of ASCII have two cases.
+    private static List<(int First, int Last)> Fold(List<(int First, int Last)> ranges) =>
+    [
+        .. ranges.SelectMany(r => new (int First, int Last)[]
+        {
+            r, (Math.Max(r.First, 'a') - 32, Math.Min(r.Last, 'z') - 32), (Math.Max(r.First, 'A') + 32, Math.Min(r.Last, 'Z') + 32),
+        }).Where(r => r.First <= r.Last),
+    ];
 
     private PatternTerm ReadGroup(int depth)
     {
         bool isBehind = Take("?<=") || Take("?<!"), isLook = isBehind || Take("?=") || Take("?!"), isNegative = text[_at - 1] == '!';
-        if (!isLook && (Take("?<") || Take("?P<")))
+        bool ignoredCase = _ignoresCase;
+        if (!isLook && Take("?i:"))
+        {
+            _ignoresCase = true;
+        }
+        else if (!isLook && (Take("?<") || Take("?P<")))
         {
             ReadUntil('>');
         }
         else if (!isLook && !Take("?:") && Take("?"))
         {
-            throw new FormatException("flags and this kind of group are not supported");
+            throw new FormatException("flags and this kind of group are not supported, except (?i)");
         }
 
         PatternTerm body = ReadChoice(depth + 1);
+        _ignoresCase = ignoredCase;
         return !Take(")") ? throw new FormatException("a ( has no )") : isLook ? new PatternTerm.Look(body, isBehind, isNegative) : body;
     }
 
@@ -124,7 +149,7 @@ internal sealed class PatternParser(string text)
             ranges.Add(first <= last ? (first, last) : throw new FormatException("a range of characters is out of order"));
         }
 
-        return new(ranges, categories, isNegated);
+        return new(_ignoresCase ? Fold(ranges) : ranges, categories, isNegated);
     }
 
     private CharacterSet? ReadNamedSet()
@@ -132,7 +157,9 @@ internal sealed class PatternParser(string text)
         if (Take(@"\p{") || Take(@"\P{"))
         {
             bool isNegated = text[_at - 2] == 'P';
-            return CharacterSet.OfCategory(ReadUntil('}'), isNegated) ?? throw new FormatException(@"\p takes a general category, such as L or Nd");
+            string name = ReadUntil('}');
+            return CharacterSet.OfPosix(name, isNegated) ?? CharacterSet.OfCategory(name, isNegated)
+                ?? throw new FormatException(@"\p takes a general category, such as L or Nd");
         }
 
         CharacterSet? set = text.AsSpan(_at) is ['\\', char letter, ..] ? CharacterSet.OfEscape(letter) : null;

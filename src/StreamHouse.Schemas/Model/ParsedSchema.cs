@@ -14,6 +14,14 @@ internal abstract class ParsedSchema
     /// <summary>A text that equal schemas share, however they were written. The registry stores its hash, so it must never change.</summary>
     public virtual string Identity => Text;
 
+    /// <summary>Whether a look-up takes another schema for this one, because Confluent's libraries print both alike.</summary>
+    /// <param name="other">A schema of the same format.</param>
+    /// <param name="normalize">Whether each order without a meaning is ignored too.</param>
+    public virtual bool IsSpellingOf(ParsedSchema other, bool normalize) => normalize ? NormalizedText == other.NormalizedText : Identity == other.Identity;
+
+    /// <summary>Whether the same message indexes name the same types in another spelling of this schema.</summary>
+    public virtual bool HasIndexesOf(ParsedSchema other) => true;
+
     /// <summary>The answer to <c>format=serialized</c>.</summary>
     public virtual string SerializedText => Text;
 

@@ -41,6 +41,6 @@ internal readonly ref struct SchemaFraming
         // The registry client of kafkajs writes no indexes, and means the first message. A message cannot begin with a byte below 8.
         type ??= rest.IsEmpty || (!_isInHeader && rest[0] >= 8) ? schema.Find("") : null;
         payload = _isInHeader ? _stored : rest;
-        return type;
+        return type?.Choose(payload);
     }
 }

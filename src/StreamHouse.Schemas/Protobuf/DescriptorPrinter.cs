@@ -15,6 +15,12 @@ internal sealed partial class DescriptorPrinter(FileDraft draft, ImportedSymbols
     private readonly StringBuilder _text = new();
     private readonly OptionPrinter _options = new(draft, symbols);
 
+    /// <summary>
+    /// Whether each message has its plain fields first, then its oneofs, and then its nested types. That can change the indexes, so the text serves
+    /// only for comparisons.
+    /// </summary>
+    public bool Regroups { get; init; }
+
     /// <exception cref="InvalidDataException">No text has this descriptor.</exception>
     public string Print()
     {
@@ -57,7 +63,9 @@ internal sealed partial class DescriptorPrinter(FileDraft draft, ImportedSymbols
     private static string Bracketed(List<string> options) => options.Count == 0 ? "" : $" [{string.Join(", ", options)}]";
 
     private IEnumerable<T> Sorted<T, TKey>(IEnumerable<T> items, Func<T, TKey> key, IComparer<TKey>? comparer = null) =>
-        isSorted ? items.OrderBy(key, comparer) : items;
+        isSorted || Regroups ? items.OrderBy(key, comparer) : items;
+
+    private IEnumerable<T> Numbered<T>(IEnumerable<T> items, Func<T, int> number) => isSorted ? items.OrderBy(number) : items;
 
     private void Line(string line) => _text.Append(line).Append('\n');
 
@@ -71,11 +79,12 @@ internal sealed partial class DescriptorPrinter(FileDraft draft, ImportedSymbols
             PrintMessage(scope, type, $"message {type.Name}"));
 
         // The fields of a oneof stand together, at the place of the first one.
-        IEnumerable<FieldDescriptorProto> fields = Sorted(message?.Field ?? [], field => field.Number);
+        IEnumerable<FieldDescriptorProto> fields = Numbered(message?.Field ?? [], field => field.Number);
+        fields = Regroups ? fields.OrderBy(field => field.HasOneofIndex && !field.Proto3Optional) : fields;
         foreach (IGrouping<int, FieldDescriptorProto> block in fields.GroupBy(f => f.HasOneofIndex && !f.Proto3Optional ? f.OneofIndex : -f.Number))
         {
             OneofDescriptorProto? oneof = block.Key < 0 ? null : message!.OneofDecl[block.Key];
-            nested.PrintBefore(block);
+            nested.PrintBefore(Regroups ? [] : block);
             if (oneof is not null)
             {
                 Line($"oneof {oneof.Name} {{");
@@ -89,7 +98,7 @@ internal sealed partial class DescriptorPrinter(FileDraft draft, ImportedSymbols
         }
         foreach (FieldDescriptorProto extension in extensions.Any(field => nested.Of(field) is not null) ? extensions : [])
         {
-            nested.PrintBefore([extension]);
+            nested.PrintBefore(Regroups ? [] : [extension]);
             PrintExtensions(scope, [extension], nested);
         }
         nested.PrintRest();
@@ -158,7 +167,7 @@ internal sealed partial class DescriptorPrinter(FileDraft draft, ImportedSymbols
         PrintReservedNames(type.ReservedName);
 
         // The first value is the default, so it keeps its place.
-        foreach (EnumValueDescriptorProto value in Sorted(type.Value.Skip(1), value => value.Number).Prepend(type.Value[0]))
+        foreach (EnumValueDescriptorProto value in Numbered(type.Value.Skip(1), value => value.Number).Prepend(type.Value[0]))
         {
             draft.Require(value.Name is not ("option" or "reserved"), value, "name", value.Name, "is invalid");
             Line($"{value.Name} = {Number(value.Number)}{Bracketed(_options.Print(value))};");

@@ -14,7 +14,7 @@ internal sealed class ProtobufSchema : ParsedSchema
     private readonly byte[] _descriptor;
     private readonly string _unknownOptions;
     private readonly Lazy<MessageIndex> _index;
-    private string? _normalized, _serialized;
+    private string? _normalized, _serialized, _regrouped, _sortedAndRegrouped;
 
     private ProtobufSchema(string text, Dictionary<string, LinkedFile> references)
     {
@@ -35,7 +35,7 @@ internal sealed class ProtobufSchema : ParsedSchema
     /// <summary>The words of the text in their order, without comments.</summary>
     public override string Text { get; }
 
-    public override string NormalizedText => _normalized ??= Normalize();
+    public override string NormalizedText => _normalized ??= Reprint(isSorted: true, regroups: false);
 
     public override string Identity => Convert.ToBase64String(_descriptor) + _unknownOptions;
 
@@ -65,6 +65,10 @@ internal sealed class ProtobufSchema : ParsedSchema
         }
     }
 
+    public override bool IsSpellingOf(ParsedSchema other, bool normalize) => Regrouped(normalize) == ((ProtobufSchema)other).Regrouped(normalize);
+
+    public override bool HasIndexesOf(ParsedSchema other) => _index.Value.IsLike(((ProtobufSchema)other)._index.Value);
+
     public override IReadOnlyList<SchemaFault> FindFaults(ParsedSchema writer) => ProtobufComparison.FindFaults(File, ((ProtobufSchema)writer).File);
 
     public override IReadOnlyList<SchemaFault> FindWarnings(ParsedSchema earlier) =>
@@ -91,13 +95,16 @@ internal sealed class ProtobufSchema : ParsedSchema
         return text.Length <= SchemaLimits.ClosureCharsMax ? text : throw new InvalidDataException("The descriptor is too large as text.");
     }
 
-    private string Normalize()
+    private string Regrouped(bool isSorted) =>
+        isSorted ? _sortedAndRegrouped ??= Reprint(isSorted, regroups: true) : _regrouped ??= Reprint(isSorted, regroups: true);
+
+    private string Reprint(bool isSorted, bool regroups)
     {
         FileDraft draft = TextParser.Parse(new ProtoTokens(Text));
         ImportedSymbols symbols = Link(draft, _references).Symbols;
         try
         {
-            ProtoTokens tokens = new(new DescriptorPrinter(draft, symbols, isSorted: true).Print());
+            ProtoTokens tokens = new(new DescriptorPrinter(draft, symbols, isSorted) { Regroups = regroups }.Print());
             TextParser.Parse(tokens);
             return TextFormatter.Format(tokens);
         }

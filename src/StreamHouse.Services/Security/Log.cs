@@ -33,4 +33,7 @@ internal static partial class Log
 
     [LoggerMessage(10, LogLevel.Warning, "The ACLs of the link {Link} are not copied, and stay as they are. {Problem}")]
     public static partial void AclsNotCopied(this ILogger logger, string link, string problem);
+
+    [LoggerMessage(11, LogLevel.Warning, "Schemas of the link {Link} are not copied. {Problem}")]
+    public static partial void SchemasNotCopied(this ILogger logger, string link, string problem);
 }
