@@ -17,7 +17,6 @@ public sealed class JsonParsingTests
 
     [Theory]
     [InlineData("{'type':", "See line 1.")]
-    [InlineData("{'type':'null','type':'string'}", "not valid JSON")]
     [InlineData(@"{'title':'\ud800'}", "not valid JSON")]
     [InlineData("[]", "an object or a boolean")]
     [InlineData("{'properties':{'a':{'type':'text'}}}", "#/properties/a: 'type'")]

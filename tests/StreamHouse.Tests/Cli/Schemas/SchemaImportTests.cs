@@ -67,6 +67,18 @@ public sealed class SchemaImportTests : SchemaCommandRig
     }
 
     [Fact]
+    public async Task Odd_schemas_are_copied_and_a_context_or_a_subject_can_be_left_out()
+    {
+        Serve(("odd", 10, "\"Unknown\"", null), ("twin", 10, "\"int\"", null), (":.test:odd", 10, "\"long\"", null));
+        await using WebApplication source = await MockHttp.StartAsync(
+            context => context.Request.Headers.ContainsKey("Confluent-Accept-Unknown-Properties") ? RespondAsync(context) : Task.CompletedTask);
+        string import = $"schema import --from {source.Urls.Single()}";
+
+        (await RunAsync(import, exits: ExitCode.Failure)).Error.ShouldContain("--exclude");
+        (await RunAsync($"{import} --context . --exclude tw*")).Lines.ShouldBe(["Copied 1 of 1 version in 1 subject."]);
+    }
+
+    [Fact]
     public async Task Each_setting_that_normalizes_gets_a_warning()
     {
         Serve(("plain", 10, "\"int\"", null), ("sorted", 11, "\"long\"", null));

@@ -1,0 +1,141 @@
+using System.Net;
+using System.Net.Sockets;
+using StreamHouse.Client;
+
+namespace StreamHouse.Registry.Tests;
+
+public sealed class LinkedSchemaTests
+{
+    private const string Often = "Regions:SyncInterval=50ms";
+
+    private static readonly string Order = Rest.Record("Order", "amount:long", "account:long"), Refund = Rest.Record("Refund", "account:long");
+
+    [Fact]
+    public async Task A_link_copies_schemas_with_their_ids_and_the_mirror_gives_out_other_ids()
+    {
+        await using Rig east = await Rig.StartAsync();
+        await using Rig west = await FollowAsync(east, "Regions:SyncInterval=1h");
+        int early = await west.Rest.RegisterAsync("refunds-value", Refund);
+        await east.Rest.TextAsync("PUT /config/orders-value", new { compatibility = "NONE" });
+        int id = await east.Rest.RegisterAsync("orders-value", Order);
+
+        await west.Client.Mirrors.PromoteAsync("orders");
+        await west.Client.Mirrors.WaitForPromotionAsync("orders").WaitAsync(Eventually.Limit);
+
+        (await west.Rest.TextAsync("GET /subjects")).ShouldBe("""["orders-value","refunds-value"]""");
+        (await west.Rest.TextAsync($"GET /schemas/ids/{id}")).ShouldBe(await east.Rest.TextAsync($"GET /schemas/ids/{id}"));
+        (await west.Rest.TextAsync("GET /config/orders-value")).ShouldContain("NONE");
+        (id, early > 1_000_000_000, await west.Rest.RegisterAsync("other", "\"int\"")).ShouldBe((1, true, early + 1));
+
+        // The way back must not pull the counter into the other cluster's ids.
+        await east.Client.Schemas.ImportAsync(await west.Client.Schemas.GetVersionAsync("other"));
+        (await east.Rest.RegisterAsync("next", "\"long\"")).ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task A_promotion_waits_for_a_schema_whose_id_is_taken()
+    {
+        await using Rig east = await Rig.StartAsync();
+        await using Rig west = await FollowAsync(east, Often);
+        await west.Client.Schemas.ImportAsync(new("own", 1, 1, new(SchemaType.Avro, Refund)));
+        await east.Rest.RegisterAsync("orders-value", Order);
+
+        await west.Client.Mirrors.PromoteAsync("orders");
+
+        await Eventually.TrueAsync(async () => (await west.Client.Mirrors.GetAsync("orders")).Problem?.Contains("id 1 belongs to another") == true);
+        (await east.ProduceAsync("orders", (null, [1]))).ShouldBeNull("The source is not sealed for a promotion that cannot end.");
+        await west.Rest.TextAsync("DELETE /subjects/own");
+        await west.Rest.TextAsync("DELETE /subjects/own?permanent=true");
+        await west.Client.Mirrors.WaitForPromotionAsync("orders").WaitAsync(Eventually.Limit);
+        (await west.Rest.TextAsync("GET /schemas/ids/1/schema")).ShouldBe(Order);
+    }
+
+    [Fact]
+    public async Task A_link_copies_only_what_its_user_may_read_and_the_promotion_says_so()
+    {
+        await using Rig east = await Rig.StartAsync("Security:CreateAdmin=true", "Security:AdminPassword=admin-secret");
+        await east.Client.Security.AddUserAsync("link", "link-secret");
+        await east.Client.Security.AddAclsAsync(
+            [new("User:link", AccessOperation.All, AccessResource.Topic, "orders"), new("User:link", AccessOperation.Describe, AccessResource.Subject, "open")]);
+        await east.Rest.RegisterAsync("orders-value", Order);
+        await east.Rest.RegisterAsync("refunds-value", Refund);
+        await east.Rest.RegisterAsync("open", "\"int\"");
+        await using Rig west = await FollowAsync(east, Often, "Links:east:User=link", "Links:east:Password=link-secret");
+
+        await west.Client.Mirrors.PromoteAsync("orders");
+
+        await Eventually.TrueAsync(async () => (await west.Client.Mirrors.GetAsync("orders")).Problem?.Contains("may not read 1 of") == true);
+        (await west.Rest.TextAsync("GET /subjects")).ShouldBe("""["open"]""");
+    }
+
+    [Fact]
+    public async Task A_link_follows_a_registry_by_Confluents_protocol()
+    {
+        await using Rig east = await Rig.StartAsync(), registry = await Rig.StartAsync();
+        await registry.Rest.RegisterAsync("money", Rest.Record("Money"));
+        await registry.Rest.RegisterAsync("left-out", "\"int\"");
+        await registry.Rest.RegisterAsync("orders-value", Rest.Record("Order", "price:Money"), references: Rest.Link("Money", "money"));
+        await using Rig west = await FollowAsync(east, Often, $"Links:east:Registry={registry.Server.HttpAddress}", "Links:east:Subjects=orders-.*");
+
+        await Eventually.TrueAsync(async () => await west.Rest.TextAsync("GET /subjects") == """["money","orders-value"]""");
+
+        // A record can arrive before the next pass.
+        int id = await registry.Rest.RegisterAsync("orders-key", "\"long\"");
+        (await west.Rest.TextAsync($"GET /schemas/ids/{id}")).ShouldBe(await registry.Rest.TextAsync($"GET /schemas/ids/{id}"));
+        await registry.Rest.TextAsync("DELETE /subjects/orders-value");
+        await Eventually.TrueAsync(async () => await west.Rest.TextAsync("GET /subjects") == """["money","orders-key"]""");
+    }
+
+    [Fact]
+    public async Task Two_regions_that_add_to_one_subject_get_each_others_schemas()
+    {
+        using TcpListener door = new(IPAddress.Loopback, 0);
+        door.Start();
+        await using Rig east = await Rig.StartAsync(Often, $"Links:west:Address={door.LocalEndpoint}");
+        await using Rig west = await Rig.StartAsync(Often, $"Links:east:Address={east.Server.BootstrapServers}");
+        _ = ForwardAsync(door, IPEndPoint.Parse(west.Server.BootstrapServers));
+        int a = await east.Rest.RegisterAsync("s", Order), b = await west.Rest.RegisterAsync("s", Refund);
+        int user = await east.Rest.RegisterAsync("user", Rest.Record("User", "last:Order"), references: Rest.Link("Order", "s"));
+        await Task.WhenAll(east.CreateTopicAsync("a"), west.CreateTopicAsync("b"));
+        await Task.WhenAll(west.Client.Mirrors.CreateAsync("a", "east"), east.Client.Mirrors.CreateAsync("b", "west"));
+
+        await Eventually.TrueAsync(async () => await HasAsync(west, user) && await HasAsync(east, b));
+
+        (await west.Client.Schemas.GetVersionAsync("s", 2)).Id.ShouldBe(a);
+        (await west.Client.Schemas.GetVersionAsync("user")).Definition.References.ShouldBe([new("Order", "s", 2)]);
+        (await east.Rest.RegisterAsync("x", "\"int\""), await west.Rest.RegisterAsync("y", "\"long\"")).ShouldBe((user + 1, b + 1));
+
+        // An unknown id makes the link look at the source.
+        await east.Rest.TextAsync("DELETE /subjects/user");
+        await east.Rest.TextAsync("DELETE /subjects/user?permanent=true");
+        await east.Rest.ExpectAsync(40403, $"GET /schemas/ids/{user}");
+        (await east.Rest.TextAsync("GET /subjects/s/versions")).ShouldBe("[1,2]");
+    }
+
+    private static async Task<bool> HasAsync(Rig rig, int id) => (await rig.Rest.SendAsync($"GET /schemas/ids/{id}")).Status == 200;
+
+    private static async Task<Rig> FollowAsync(Rig source, params string[] settings)
+    {
+        await source.CreateTopicAsync("orders");
+        Rig rig = await Rig.StartAsync([$"Links:east:Address={source.Server.BootstrapServers}", .. settings]);
+        await rig.Client.Mirrors.CreateAsync("orders", "east");
+        return rig;
+    }
+
+    // Each of two servers needs the other's address at its start.
+    private static async Task ForwardAsync(TcpListener door, IPEndPoint target)
+    {
+        try
+        {
+            using TcpClient from = await door.AcceptTcpClientAsync(), to = new();
+            _ = ForwardAsync(door, target);
+            await to.ConnectAsync(target);
+            Task[] copies = [from.GetStream().CopyToAsync(to.GetStream()), to.GetStream().CopyToAsync(from.GetStream())];
+            await Task.WhenAny(copies.Select(copy => copy.ContinueWith(static ended => ended.Exception, TaskScheduler.Default)));
+        }
+        catch (Exception e) when (e is SocketException or InvalidOperationException)
+        {
+            // The test has ended.
+        }
+    }
+}

@@ -1,0 +1,59 @@
+using System.Text.Json;
+using StreamHouse.Schemas.Avro;
+using StreamHouse.Schemas.Json;
+using StreamHouse.Schemas.Model;
+using StreamHouse.Schemas.Protobuf;
+
+namespace StreamHouse.Schemas.Tests;
+
+/// <summary>Schemas and payloads as the clients for Java and Go write them.</summary>
+public sealed class OtherClientTests
+{
+    [Theory]
+    [InlineData("0a0172", "P.Sent")]
+    [InlineData("0803", "P.Lost")]
+    [InlineData("1001", null)]
+    public void The_payload_decides_between_two_readings_of_an_index(string bytes, string? name)
+    {
+        ParsedSchema schema = ProtobufSchema.Parse(
+            """
+            syntax = "proto3";
+            message P { map<string, string> m = 1; message Sent { string a = 1; bool b = 2; } message Lost { int32 a = 1; int32 c = 2; } }
+            """, []);
+
+        PayloadType type = new SchemaFraming(Convert.FromHexString($"0000000001040002{bytes}"), []).Open(schema, out ReadOnlySpan<byte> payload)!;
+
+        type.Check(payload).ShouldBeNull();
+        using Utf8JsonWriter json = new(Stream.Null);
+        (name is null ? Should.Throw<InvalidDataException>(() => type.Decode(Convert.FromHexString(bytes), json)).Message : type.Name!)
+            .ShouldContain(name ?? "ambiguous");
+    }
+
+    [Theory]
+    [InlineData("""["string","bytes"]""", "02040102")]
+    [InlineData("""["string","bytes"]""", "00084151493d")]
+    [InlineData("""[{"type":"fixed","name":"a.F","size":2},"string"]""", "000102")]
+    public void Bytes_beside_a_string_keep_their_branch(string schema, string bytes)
+    {
+        PayloadType type = AvroSchema.Parse(schema, []).Find("")!;
+        using MemoryStream shown = new();
+        using (Utf8JsonWriter json = new(shown))
+        {
+            type.Decode(Convert.FromHexString(bytes), json);
+        }
+
+        Convert.ToHexStringLower(type.Encode(shown.ToArray())).ShouldBe(bytes);
+    }
+
+    [Theory]
+    [InlineData("(?i)^a[b-c]$", "AC", "AD")]
+    [InlineData("^(?i:a)b$", "Ab", "AB")]
+    [InlineData(@"\\A\\p{Alpha}\\P{Digit}\\z", "a-", "a1")]
+    public void Patterns_have_the_commonest_forms_of_Java(string pattern, string fits, string other)
+    {
+        PayloadType type = JsonSchemaDocument.Parse($$"""{"pattern":"{{pattern}}"}""", []).Find("")!;
+
+        type.Check(JsonSerializer.SerializeToUtf8Bytes(fits)).ShouldBeNull();
+        type.Check(JsonSerializer.SerializeToUtf8Bytes(other)).ShouldNotBeNull();
+    }
+}
