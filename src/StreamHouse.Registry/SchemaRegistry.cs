@@ -31,7 +31,7 @@ internal sealed class SchemaRegistry : IAsyncDisposable
     /// <param name="clock">The clock.</param>
     /// <param name="links">The links whose schemas follow.</param>
     public SchemaRegistry(
-        ISchemaStore store, RegistryOptions options, bool isShared, Meter meter, TimeProvider clock, IEnumerable<SchemaLinkOptions>? links = null)
+        ISchemaStore store, RegistryOptions options, bool isShared, Meter meter, TimeProvider clock, IEnumerable<LinkedRegistry>? links = null)
     {
         _isShared = isShared;
         Keeper = new CatalogKeeper(store, options, isShared, clock);

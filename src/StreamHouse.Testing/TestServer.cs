@@ -51,6 +51,8 @@ public sealed class TestServer : IAsyncDisposable
     /// <summary>The server's clock. A test can move it forward.</summary>
     public TestClock Clock { get; } = new();
 
+    internal IBroker? Broker => _broker;
+
     /// <summary>Starts a server in memory. Clients can connect when the task has completed.</summary>
     public static Task<TestServer> StartAsync(CancellationToken cancellationToken = default) => StartAsync(new TestServerOptions(), cancellationToken);
 

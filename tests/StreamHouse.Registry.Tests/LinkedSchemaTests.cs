@@ -1,6 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using StreamHouse.Client;
+using StreamHouse.Contracts;
+using StreamHouse.Registry.Catalogs;
+using StreamHouse.Registry.Following;
 
 namespace StreamHouse.Registry.Tests;
 
@@ -56,7 +59,10 @@ public sealed class LinkedSchemaTests
         await using Rig east = await Rig.StartAsync("Security:CreateAdmin=true", "Security:AdminPassword=admin-secret");
         await east.Client.Security.AddUserAsync("link", "link-secret");
         await east.Client.Security.AddAclsAsync(
-            [new("User:link", AccessOperation.All, AccessResource.Topic, "orders"), new("User:link", AccessOperation.Describe, AccessResource.Subject, "open")]);
+        [
+            new("User:link", AccessOperation.All, AccessResource.Topic, "orders"),
+            new("User:link", AccessOperation.Describe, AccessResource.Subject, "open"),
+        ]);
         await east.Rest.RegisterAsync("orders-value", Order);
         await east.Rest.RegisterAsync("refunds-value", Refund);
         await east.Rest.RegisterAsync("open", "\"int\"");
@@ -66,6 +72,19 @@ public sealed class LinkedSchemaTests
 
         await Eventually.TrueAsync(async () => (await west.Client.Mirrors.GetAsync("orders")).Problem?.Contains("may not read 1 of") == true);
         (await west.Rest.TextAsync("GET /subjects")).ShouldBe("""["open"]""");
+    }
+
+    [Fact]
+    public async Task A_sample_finds_schemas_only_if_all_values_name_one()
+    {
+        await using Rig rig = await Rig.StartAsync();
+        IBroker broker = rig.Server.Broker!;
+        await rig.CreateTopicAsync("t");
+        await rig.ProduceAsync("t", (null, Rig.Framed(7, 2)), (null, null));
+        (await RecordSample.FindUnknownAsync(broker, broker.Topics.Find("t")!.Id, Catalog.Empty, CancellationToken.None)).ShouldBe("id 7");
+
+        await rig.ProduceAsync("t", (null, Rig.Framed(7, 0, 0, 1)));
+        (await RecordSample.FindUnknownAsync(broker, broker.Topics.Find("t")!.Id, Catalog.Empty, CancellationToken.None)).ShouldBeNull();
     }
 
     [Fact]

@@ -24,7 +24,7 @@ internal sealed class ImportCommand(GlobalOptions globals, Terminal terminal)
         Description = "Leave out this subject, unless another refers to it. * stands for any text. Can be repeated", HelpName = "SUBJECT",
     };
 
-    private readonly Option<string?> _context = new("--context")
+    private readonly Option<string?> _context = new("--from-context")
     {
         Description = "Copy only the subjects of this context. A dot is the default context", HelpName = "NAME",
     };
@@ -87,7 +87,7 @@ internal sealed class ImportCommand(GlobalOptions globals, Terminal terminal)
         }
         return plan.Conflicts.Count == 0 ? ExitCode.Success : throw new CommandException(
             ExitCode.Failure, $"The import has {Plural.Of(plan.Conflicts.Count, "conflict")}. Nothing was changed.",
-            "Import before programs register schemas here. Leave subjects out with --exclude, or choose some with --prefix or --context.");
+            "Import before programs register schemas here. Leave subjects out with --exclude, or choose some with --prefix or --from-context.");
     }
 
     private static int SubjectsOf(SourceContent content) => content.Versions.DistinctBy(version => version.Subject).Count();

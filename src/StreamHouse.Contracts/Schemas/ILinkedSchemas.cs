@@ -1,6 +1,8 @@
+using StreamHouse.Contracts.Topics;
+
 namespace StreamHouse.Contracts.Schemas;
 
-/// <summary>Copies the schemas of other clusters. Topics have their names at the source. Thread-safe.</summary>
+/// <summary>Copies the schemas of other clusters. A topic's name is that at the source. Thread-safe.</summary>
 public interface ILinkedSchemas
 {
     /// <summary>Says why the last copy lacks schemas that a topic may use. Null if it lacks none.</summary>
@@ -8,5 +10,5 @@ public interface ILinkedSchemas
 
     /// <summary>Copies the schemas that the source has now. It ends in bounded time.</summary>
     /// <returns>Why schemas that the topic may use are still missing, or null.</returns>
-    Task<string?> CatchUpAsync(string link, string topic, CancellationToken ct);
+    Task<string?> CatchUpAsync(string link, string topic, TopicId mirror, CancellationToken ct);
 }

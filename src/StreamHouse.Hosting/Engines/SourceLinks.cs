@@ -15,9 +15,9 @@ internal static class SourceLinks
         .Where(_ => !settings.Get<ServerOptions>().Drain)
         .ToDictionary(static link => link.Name, IRemoteLog (link) => undo.Keep(new KafkaLink(link.Options)), StringComparer.OrdinalIgnoreCase);
 
-    public static IEnumerable<SchemaLinkOptions> ForSchemas(ServerSettings settings, Dictionary<string, IRemoteLog> open) => settings
+    public static IEnumerable<LinkedRegistry> ForSchemas(ServerSettings settings, Dictionary<string, IRemoteLog> open) => settings
         .GetNamed<SourceOptions>().Where(link => open.ContainsKey(link.Name))
-        .Select(link => new SchemaLinkOptions(link.Name, open[link.Name].ReadSettingsAsync, RestOf(link.Options), link.Options.CompileSubjects()));
+        .Select(link => new LinkedRegistry(link.Name, open[link.Name].ReadSettingsAsync, RestOf(link.Options), link.Options.CompileSubjects()));
 
     private static RestAddress? RestOf(SourceOptions link) =>
         link.Registry.Length == 0 ? null : new RestAddress(new Uri(link.Registry), link.ReadRegistryLogin, link.TlsFiles, link.Timeout);

@@ -21,7 +21,8 @@ internal sealed class LinkLoops : IAsyncDisposable
             _running = Task.WhenAll(
                 host.Settings.GetNamed<SourceOptions>().Select(link => follower.RunAsync(link.Name, interval, engine.Loops, _stop.Token)).Append(
                     engine.Registry.Links.RunAsync(
-                        mirrors, engine.Access.Audit, interval, engine.Loops, host.Logs.CreateLogger("StreamHouse.Registry"), _stop.Token)));
+                        engine.Broker, mirrors, engine.Access.Audit, interval, engine.Loops, host.Logs.CreateLogger("StreamHouse.Registry"),
+                        _stop.Token)));
         }
     }
 

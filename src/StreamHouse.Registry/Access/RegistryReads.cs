@@ -118,7 +118,7 @@ internal sealed class RegistryReads(
             ?? throw new RegistryException(RegistryError.SchemaNotFound, $"Schema not found in subject '{subject}'."));
     }
 
-    /// <summary>Finds a version that has another spelling of a draft. With <paramref name="needsIndexes"/>, its message indexes must be the same.</summary>
+    /// <summary>Finds a version that has another spelling of a draft, and on request the same message indexes.</summary>
     public Task<SubjectVersion?> FindSpellingAsync(
         Catalog catalog, string subject, SchemaDraft draft, bool normalize, bool withDeleted, bool needsIndexes) => parser.InTurnAsync(
         () =>

@@ -16,7 +16,8 @@ internal static class SchemaIds
     public static bool AreClose(long one, long other) => Math.Abs(one - other) < Distance;
 
     /// <summary>Returns the counter after an id was stored.</summary>
-    public static long Advance(long counter, int id) => id < LinkedMin || id >= LinkedMax + Distance || AreClose(counter, id) ? Math.Max(counter, id) : counter;
+    public static long Advance(long counter, int id) =>
+        id < LinkedMin || id >= LinkedMax + Distance || AreClose(counter, id) ? Math.Max(counter, id) : counter;
 
     /// <summary>Draws a place for the counter that is far from all known ids.</summary>
     public static int Draw(Catalog catalog)

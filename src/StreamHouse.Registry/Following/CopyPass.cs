@@ -8,8 +8,8 @@ namespace StreamHouse.Registry.Following;
 internal sealed record MissingVersion(OriginVersion Version, string Reason);
 
 /// <summary>
-/// Copies one listing. Ids and guids stay as they are. A version keeps its number if that is free, because two regions can add to one subject at once.
-/// Modes and levels do not apply. Several servers may run it at once.
+/// Copies one listing. Ids and guids stay as they are. A version keeps its number if that is free, because two regions can add to one subject at
+/// once. Modes and levels do not apply. Several servers may run it at once.
 /// </summary>
 /// <param name="followsDeletions">Whether soft deletions follow.</param>
 /// <param name="record">Records a change in the audit log.</param>
@@ -122,7 +122,8 @@ internal sealed class CopyPass(
         }
         if (present is null)
         {
-            if (draft is null || !draft.Source.References.Select(link => catalog.Find(link.Subject, link.Version)?.Id ?? 0).SequenceEqual(draft.Referenced))
+            if (draft is null
+                || !draft.Source.References.Select(link => catalog.Find(link.Subject, link.Version)?.Id ?? 0).SequenceEqual(draft.Referenced))
             {
                 throw Refusal("The registry here has changed meanwhile.");
             }
@@ -154,7 +155,8 @@ internal sealed class CopyPass(
         return FindUse(catalog, version) switch
         {
             null => catalog.Find(version.Subject, version.Number) is null ? added : added with { Number = next },
-            { } use when use.Number == version.Number => followsDeletions && version.IsDeleted && !use.IsDeleted ? use with { IsDeleted = true } : null,
+            { } use when use.Number == version.Number =>
+                followsDeletions && version.IsDeleted && !use.IsDeleted ? use with { IsDeleted = true } : null,
 
             // The source has registered a deleted schema again.
             { IsDeleted: true } when !version.IsDeleted && version.Number >= next => added,

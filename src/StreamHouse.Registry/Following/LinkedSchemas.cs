@@ -2,6 +2,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Schemas;
+using StreamHouse.Contracts.Topics;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Audit;
 
@@ -16,7 +17,7 @@ internal sealed class LinkedSchemas(IEnumerable<SchemaLinkFollower> links, TimeP
     private static readonly TimeSpan DemandWaitMax = TimeSpan.FromSeconds(3), PauseMax = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<string, SchemaLinkFollower> _links = links.ToDictionary(static link => link.Name, StringComparer.OrdinalIgnoreCase);
-    private volatile AuditLog? _audit;
+    private volatile Surroundings? _server;
 
     /// <summary>Whether this server has a link.</summary>
     public bool Any => _links.Count > 0;
@@ -25,9 +26,10 @@ internal sealed class LinkedSchemas(IEnumerable<SchemaLinkFollower> links, TimeP
     public long MissingVersions => _links.Values.Sum(static link => (long)link.Missing.Count);
 
     /// <summary>Follows the links until it is cancelled. Each has its own loop, so one that hangs delays no other.</summary>
-    public Task RunAsync(IMirrors mirrors, AuditLog audit, TimeSpan interval, BackgroundLoops loops, ILogger log, CancellationToken ct)
+    public Task RunAsync(
+        IBroker broker, IMirrors mirrors, AuditLog audit, TimeSpan interval, BackgroundLoops loops, ILogger log, CancellationToken ct)
     {
-        _audit = audit;
+        _server = new Surroundings(broker, audit);
         return Task.WhenAll(_links.Values.Select(FollowAsync));
 
         Task FollowAsync(SchemaLinkFollower link)
@@ -40,13 +42,17 @@ internal sealed class LinkedSchemas(IEnumerable<SchemaLinkFollower> links, TimeP
                 long began = clock.GetTimestamp();
                 try
                 {
-                    await link.FollowAsync(await mirrors.DescribeAsync(null, stop), audit, stop).WaitAsync(stop);
+                    // A stop does not wait for the metadata. The host must not get a later failure as an unobserved exception.
+                    Task pass = link.FollowAsync(await mirrors.DescribeAsync(null, stop), audit, stop);
+                    _ = pass.ContinueWith(
+                        static p => p.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+                    await pass.WaitAsync(stop);
                 }
                 catch (BrokerException)
                 {
                     // The health checks report failures of the metadata.
                 }
-                pause = link.Failure is null ? TimeSpan.FromTicks(Math.Min(PauseFactor * clock.GetElapsedTime(began).Ticks, PauseMax.Ticks)) : default;
+                pause = TimeSpan.FromTicks(link.Failure is null ? Math.Min(PauseFactor * clock.GetElapsedTime(began).Ticks, PauseMax.Ticks) : 0);
                 string? problem = link.Failure ?? (link.Missing is [var first, ..] ? $"Subject '{first.Version.Subject}': {first.Reason}" : null);
                 if (problem is not null && problem != logged)
                 {
@@ -60,7 +66,7 @@ internal sealed class LinkedSchemas(IEnumerable<SchemaLinkFollower> links, TimeP
     /// <summary>Asks the sources at once, because a copied record can arrive before its schema. It waits a few seconds at most.</summary>
     public async Task AskAsync(CancellationToken ct)
     {
-        if (_audit is not { } audit || _links.Values.Where(static link => link.IsActive).ToList() is not [_, ..] active)
+        if (_server is not (_, var audit) || _links.Values.Where(static link => link.IsActive).ToList() is not [_, ..] active)
         {
             return;
         }
@@ -71,9 +77,10 @@ internal sealed class LinkedSchemas(IEnumerable<SchemaLinkFollower> links, TimeP
 
     public string? FindProblem(string link, string topic) => _links.GetValueOrDefault(link)?.FindProblem(topic);
 
-    public async Task<string?> CatchUpAsync(string link, string topic, CancellationToken ct) =>
+    public async Task<string?> CatchUpAsync(string link, string topic, TopicId mirror, CancellationToken ct) =>
         !_links.TryGetValue(link, out SchemaLinkFollower? follower) ? null
-        : _audit is { } audit ? await follower.CatchUpAsync(topic, audit, ct)
+        : _server is var (broker, audit)
+            ? await follower.CatchUpAsync(topic, catalog => RecordSample.FindUnknownAsync(broker, mirror, catalog, ct), audit, ct)
         : "The server is starting, and has not copied the schemas yet.";
 
     public void Dispose()
@@ -83,4 +90,6 @@ internal sealed class LinkedSchemas(IEnumerable<SchemaLinkFollower> links, TimeP
             link.Dispose();
         }
     }
+
+    private sealed record Surroundings(IBroker Broker, AuditLog Audit);
 }

@@ -45,7 +45,8 @@ internal sealed class RestOrigin(RestAddress address, Func<string, bool> isChose
         {
             throw new IOException($"{_url} does not answer as a schema registry does.", e);
         }
-        catch (Exception e) when (e is HttpRequestException or InvalidDataException || (e is OperationCanceledException && !ct.IsCancellationRequested))
+        catch (Exception e) when (e is HttpRequestException or InvalidDataException
+            || (e is OperationCanceledException && !ct.IsCancellationRequested))
         {
             throw new IOException($"{_url} cannot be read: {(e is OperationCanceledException ? "It did not respond in time." : e.Message)}", e);
         }
@@ -54,7 +55,8 @@ internal sealed class RestOrigin(RestAddress address, Func<string, bool> isChose
         return _listing = isSame ? _listing : new OriginListing([.. found.Values.Select(static entry => entry.Version)], 0);
     }
 
-    public Task<SchemaSource> ReadAsync(OriginVersion version, CancellationToken ct) => Task.FromResult(_known[(version.Subject, version.Number)].Schema);
+    public Task<SchemaSource> ReadAsync(OriginVersion version, CancellationToken ct) =>
+        Task.FromResult(_known[(version.Subject, version.Number)].Schema);
 
     private static string TextOf(JsonElement json) => json.GetString() ?? throw new FormatException();
 

@@ -11,7 +11,7 @@ namespace StreamHouse.Registry.Following;
 /// <summary>The settings of a link that concern schemas.</summary>
 /// <param name="Rest">The source's registry, if it is not a part of the source.</param>
 /// <param name="Subjects">Chooses the subjects that follow. Null for all.</param>
-internal sealed record SchemaLinkOptions(string Name, SettingsReader ReadSettings, RestAddress? Rest, Regex? Subjects);
+internal sealed record LinkedRegistry(string Name, SettingsReader ReadSettings, RestAddress? Rest, Regex? Subjects);
 
 /// <summary>Copies the schemas of one link. Callers share their passes. Thread-safe.</summary>
 internal sealed class SchemaLinkFollower : IDisposable
@@ -19,7 +19,7 @@ internal sealed class SchemaLinkFollower : IDisposable
     private const int ProbedTopicsMax = 3;
 
     private readonly SemaphoreSlim _turn = new(1);
-    private readonly SchemaLinkOptions _link;
+    private readonly LinkedRegistry _link;
     private readonly CatalogKeeper _keeper;
     private readonly SchemaParser _parser;
     private readonly TimeProvider _clock;
@@ -31,7 +31,7 @@ internal sealed class SchemaLinkFollower : IDisposable
     private volatile bool _isAnswered, _isUsed, _followsDeletions;
     private long _begun, _ended;
 
-    public SchemaLinkFollower(SchemaLinkOptions link, CatalogKeeper keeper, SchemaParser parser, long bytesMax, TimeProvider clock)
+    public SchemaLinkFollower(LinkedRegistry link, CatalogKeeper keeper, SchemaParser parser, long bytesMax, TimeProvider clock)
     {
         (_link, _keeper, _parser, _clock, _own) = (link, keeper, parser, clock, new LinkOrigin(link.ReadSettings));
         _rest = link.Rest is null ? null : new RestOrigin(link.Rest, IsChosen, bytesMax);
@@ -84,16 +84,17 @@ internal sealed class SchemaLinkFollower : IDisposable
     public string? FindProblem(string topic) => _rest is not null && _failure is { } failure ? failure : DescribeMissing(topic);
 
     /// <summary>See <see cref="Contracts.Schemas.ILinkedSchemas.CatchUpAsync"/>.</summary>
-    public async Task<string?> CatchUpAsync(string topic, AuditLog audit, CancellationToken ct)
+    public async Task<string?> CatchUpAsync(string topic, Func<Catalog, Task<string?>> findUnknown, AuditLog audit, CancellationToken ct)
     {
         try
         {
             await KeepApartAsync(counter: 0, ct);
-            if (_rest is null && await ProbeAsync(topic, ct) is var settings && !_isAnswered)
+            if (_rest is null && !await ProbeAsync(topic, ct))
             {
-                return _link.Subjects is null && _keeper.Current.Versions.IsEmpty
-                    && ((string[])["key", "value"]).Any(part => settings?.GetValueOrDefault($"confluent.{part}.schema.validation") == "true")
-                    ? $"The topic uses schemas, and none is here. Set Links:{Name}:Registry, or run 'streamctl schema import'." : null;
+                return _link.Subjects is null && await findUnknown(_keeper.Current) is { } unknown
+                    ? $"Schemas are missing: the records name the {unknown}. Run 'streamctl schema import', or set Links:{Name}:Registry. "
+                        + $"If the schemas stay elsewhere, set Links:{Name}:Subjects to none, or use --force."
+                    : null;
             }
             await PassAsync(audit, ct);
             return _failure ?? DescribeMissing(topic)
@@ -134,17 +135,14 @@ internal sealed class SchemaLinkFollower : IDisposable
 
     private bool IsChosen(string subject) => _link.Subjects?.IsMatch(subject) != false;
 
-    private string? DescribeMissing(string topic) => _missing.Where(m => SubjectNames.MayServe(m.Version.Subject, topic)).ToList() is [var first, ..] all
-        ? $"Schemas are missing: {all.Count} of the source's versions, such as {first.Version.Number} of "
-            + $"'{AuditEvent.Shorten(first.Version.Subject, 100)}'. {first.Reason}"
-        : null;
+    private string? DescribeMissing(string topic) =>
+        _missing.Where(m => SubjectNames.MayServe(m.Version.Subject, topic)).ToList() is [var first, ..] all
+            ? $"Schemas are missing: {all.Count} of the source's versions, such as {first.Version.Number} of "
+                + $"'{AuditEvent.Shorten(first.Version.Subject, 100)}'. {first.Reason} Links:{Name}:Subjects can leave subjects out."
+            : null;
 
-    private async Task<IReadOnlyDictionary<string, string>?> ProbeAsync(string topic, CancellationToken ct)
-    {
-        IReadOnlyDictionary<string, string>? settings = await _link.ReadSettings(topic, ct);
-        _isAnswered |= settings?.ContainsKey(ISchemaAnswers.Fact) == true;
-        return settings;
-    }
+    private async Task<bool> ProbeAsync(string topic, CancellationToken ct) =>
+        _isAnswered = _isAnswered || (await _link.ReadSettings(topic, ct))?.ContainsKey(ISchemaAnswers.Fact) == true;
 
     // Two clusters have close counters by chance, or because one began as a copy of the other.
     private Task<bool> KeepApartAsync(long counter, CancellationToken ct) => _keeper.ChangeAsync(

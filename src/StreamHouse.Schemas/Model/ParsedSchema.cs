@@ -17,7 +17,8 @@ internal abstract class ParsedSchema
     /// <summary>Whether a look-up takes another schema for this one, because Confluent's libraries print both alike.</summary>
     /// <param name="other">A schema of the same format.</param>
     /// <param name="normalize">Whether each order without a meaning is ignored too.</param>
-    public virtual bool IsSpellingOf(ParsedSchema other, bool normalize) => normalize ? NormalizedText == other.NormalizedText : Identity == other.Identity;
+    public virtual bool IsSpellingOf(ParsedSchema other, bool normalize) =>
+        normalize ? NormalizedText == other.NormalizedText : Identity == other.Identity;
 
     /// <summary>Whether the same message indexes name the same types in another spelling of this schema.</summary>
     public virtual bool HasIndexesOf(ParsedSchema other) => true;

@@ -6,21 +6,22 @@ namespace StreamHouse.Schemas.Model;
 internal readonly ref struct SchemaFraming
 {
     private readonly ReadOnlySpan<byte> _afterId, _stored;
-    private readonly bool _isInHeader;
 
     /// <param name="stored">The key or the value.</param>
     /// <param name="header">The value of its header. Empty if there is none.</param>
     public SchemaFraming(ReadOnlySpan<byte> stored, ReadOnlySpan<byte> header)
     {
         _stored = stored;
-        _isInHeader = !header.IsEmpty;
-        ReadOnlySpan<byte> frame = _isInHeader ? header : stored;
+        IsInHeader = !header.IsEmpty;
+        ReadOnlySpan<byte> frame = IsInHeader ? header : stored;
         int keyBytes = SchemaKey.Read(frame, out SchemaKey key);
         (Key, IsFramed) = (key, keyBytes > 0);
         _afterId = frame[keyBytes..];
     }
 
     public bool IsFramed { get; }
+
+    public bool IsInHeader { get; }
 
     public SchemaKey Key { get; }
 
@@ -36,11 +37,11 @@ internal readonly ref struct SchemaFraming
     public PayloadType? Open(ParsedSchema schema, out ReadOnlySpan<byte> payload)
     {
         ReadOnlySpan<byte> rest = _afterId;
-        PayloadType? type = _isInHeader && rest.IsEmpty ? null : schema.Select(ref rest);
+        PayloadType? type = IsInHeader && rest.IsEmpty ? null : schema.Select(ref rest);
 
         // The registry client of kafkajs writes no indexes, and means the first message. A message cannot begin with a byte below 8.
-        type ??= rest.IsEmpty || (!_isInHeader && rest[0] >= 8) ? schema.Find("") : null;
-        payload = _isInHeader ? _stored : rest;
+        type ??= rest.IsEmpty || (!IsInHeader && rest[0] >= 8) ? schema.Find("") : null;
+        payload = IsInHeader ? _stored : rest;
         return type?.Choose(payload);
     }
 }

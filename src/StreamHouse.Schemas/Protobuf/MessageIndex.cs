@@ -41,7 +41,8 @@ internal sealed class MessageIndex
     }
 
     /// <summary>Whether the messages of the same names have the same indexes.</summary>
-    public bool IsLike(MessageIndex other) => _all.TrueForAll(type => other.FindFull(type.Name)?.Indexes.Span.SequenceEqual(type.Indexes.Span) == true);
+    public bool IsLike(MessageIndex other) =>
+        _all.TrueForAll(type => other.FindFull(type.Name)?.Indexes.Span.SequenceEqual(type.Indexes.Span) == true);
 
     public ProtobufPayloadType? FindFull(string name) => _byFullName.GetValueOrDefault(name);
 

@@ -75,7 +75,7 @@ public sealed class SchemaImportTests : SchemaCommandRig
         string import = $"schema import --from {source.Urls.Single()}";
 
         (await RunAsync(import, exits: ExitCode.Failure)).Error.ShouldContain("--exclude");
-        (await RunAsync($"{import} --context . --exclude tw*")).Lines.ShouldBe(["Copied 1 of 1 version in 1 subject."]);
+        (await RunAsync($"{import} --from-context . --exclude tw*")).Lines.ShouldBe(["Copied 1 of 1 version in 1 subject."]);
     }
 
     [Fact]
