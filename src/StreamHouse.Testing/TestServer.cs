@@ -53,6 +53,8 @@ public sealed class TestServer : IAsyncDisposable
 
     internal IBroker? Broker => _broker;
 
+    internal Contracts.Schemas.ILinkedSchemas? LinkedSchemas => _server?.Running.LinkedSchemas;
+
     /// <summary>Starts a server in memory. Clients can connect when the task has completed.</summary>
     public static Task<TestServer> StartAsync(CancellationToken cancellationToken = default) => StartAsync(new TestServerOptions(), cancellationToken);
 

@@ -22,8 +22,7 @@ public sealed class LinkedSchemaTests
         await east.Rest.TextAsync("PUT /config/orders-value", new { compatibility = "NONE" });
         int id = await east.Rest.RegisterAsync("orders-value", Order);
 
-        await west.Client.Mirrors.PromoteAsync("orders");
-        await west.Client.Mirrors.WaitForPromotionAsync("orders").WaitAsync(Eventually.Limit);
+        (await CatchUpAsync(west)).ShouldBeNull();
 
         (await west.Rest.TextAsync("GET /subjects")).ShouldBe("""["orders-value","refunds-value"]""");
         (await west.Rest.TextAsync($"GET /schemas/ids/{id}")).ShouldBe(await east.Rest.TextAsync($"GET /schemas/ids/{id}"));
@@ -36,25 +35,23 @@ public sealed class LinkedSchemaTests
     }
 
     [Fact]
-    public async Task A_promotion_waits_for_a_schema_whose_id_is_taken()
+    public async Task A_schema_whose_id_is_taken_is_missing_until_the_id_is_free()
     {
         await using Rig east = await Rig.StartAsync();
         await using Rig west = await FollowAsync(east, Often);
         await west.Client.Schemas.ImportAsync(new("own", 1, 1, new(SchemaType.Avro, Refund)));
         await east.Rest.RegisterAsync("orders-value", Order);
 
-        await west.Client.Mirrors.PromoteAsync("orders");
+        (await CatchUpAsync(west)).ShouldNotBeNull().ShouldContain("id 1 belongs to another");
 
-        await Eventually.TrueAsync(async () => (await west.Client.Mirrors.GetAsync("orders")).Problem?.Contains("id 1 belongs to another") == true);
-        (await east.ProduceAsync("orders", (null, [1]))).ShouldBeNull("The source is not sealed for a promotion that cannot end.");
         await west.Rest.TextAsync("DELETE /subjects/own");
         await west.Rest.TextAsync("DELETE /subjects/own?permanent=true");
-        await west.Client.Mirrors.WaitForPromotionAsync("orders").WaitAsync(Eventually.Limit);
+        (await CatchUpAsync(west)).ShouldBeNull();
         (await west.Rest.TextAsync("GET /schemas/ids/1/schema")).ShouldBe(Order);
     }
 
     [Fact]
-    public async Task A_link_copies_only_what_its_user_may_read_and_the_promotion_says_so()
+    public async Task A_link_copies_only_what_its_user_may_read_and_says_so()
     {
         await using Rig east = await Rig.StartAsync("Security:CreateAdmin=true", "Security:AdminPassword=admin-secret");
         await east.Client.Security.AddUserAsync("link", "link-secret");
@@ -68,9 +65,8 @@ public sealed class LinkedSchemaTests
         await east.Rest.RegisterAsync("open", "\"int\"");
         await using Rig west = await FollowAsync(east, Often, "Links:east:User=link", "Links:east:Password=link-secret");
 
-        await west.Client.Mirrors.PromoteAsync("orders");
+        (await CatchUpAsync(west)).ShouldNotBeNull().ShouldContain("may not read 1 of");
 
-        await Eventually.TrueAsync(async () => (await west.Client.Mirrors.GetAsync("orders")).Problem?.Contains("may not read 1 of") == true);
         (await west.Rest.TextAsync("GET /subjects")).ShouldBe("""["open"]""");
     }
 
@@ -130,6 +126,9 @@ public sealed class LinkedSchemaTests
         await east.Rest.ExpectAsync(40403, $"GET /schemas/ids/{user}");
         (await east.Rest.TextAsync("GET /subjects/s/versions")).ShouldBe("[1,2]");
     }
+
+    private static Task<string?> CatchUpAsync(Rig rig) =>
+        rig.Server.LinkedSchemas!.CatchUpAsync("east", "orders", rig.Server.Broker!.Topics.Find("orders")!.Id, CancellationToken.None);
 
     private static async Task<bool> HasAsync(Rig rig, int id) => (await rig.Rest.SendAsync($"GET /schemas/ids/{id}")).Status == 200;
 

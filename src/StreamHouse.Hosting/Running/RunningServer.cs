@@ -29,6 +29,8 @@ internal sealed class RunningServer
         Completion = RunAsync();
     }
 
+    public Contracts.Schemas.ILinkedSchemas LinkedSchemas => _engine.Registry.Links;
+
     /// <summary>The ports for clients and other servers.</summary>
     public IReadOnlyList<BoundListener> Bound { get; private set; } = [];
 
