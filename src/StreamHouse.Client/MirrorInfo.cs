@@ -71,6 +71,9 @@ public sealed record MirrorInfo(string Topic, string Link, string Source, Mirror
     /// <summary>Whether the promotion was forced.</summary>
     public bool IsForced { get; init; }
 
+    /// <summary>What a promotion loses or has lost besides the lag. A planned promotion without warnings has lost nothing.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
     /// <summary>The known offsets that are still to copy, in all partitions.</summary>
     public long LagOffsets { get; init; }
 

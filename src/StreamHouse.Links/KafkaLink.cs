@@ -88,32 +88,32 @@ internal sealed class KafkaLink : IRemoteLog, IDisposable
         },
         ct);
 
-    public async Task<IReadOnlyList<string>?> ListGroupsAsync(CancellationToken ct)
+    public async Task<IReadOnlyList<RemoteGroup>?> ListGroupsAsync(CancellationToken ct)
     {
         if (!await AskAnyAsync(static c => Task.FromResult(c.Versions.Find(ApiKey.ListGroups) is not null), ct))
         {
             return null;
         }
         await DescribeAsync([], ct);
-        SortedSet<string> groups = new(StringComparer.Ordinal);
+        SortedDictionary<string, RemoteGroup> groups = new(StringComparer.Ordinal);
         long chars = 0;
         foreach (int[] some in _directory.Ids.Chunk(ConnectionPool.CallsMax / 4))
         {
             SourceAddress[] addresses = [.. some.Select(_directory.AddressOf)];
-            foreach (string[] listed in await Task.WhenAll(addresses.Select(a => _pool.CallAsync(a, c => c.ListGroupsAsync(ct), ct))))
+            foreach (RemoteGroup[] listed in await Task.WhenAll(addresses.Select(a => _pool.CallAsync(a, c => c.ListGroupsAsync(ct), ct))))
             {
-                chars += listed.Where(groups.Add).Sum(static g => (long)g.Length);
+                chars += listed.Where(g => groups.TryAdd(g.Name, g)).Sum(static g => (long)g.Name.Length);
                 if (groups.Count > GroupsMax || chars > GroupCharsMax)
                 {
                     throw new LinkException($"The source has more than {GroupsMax} groups, or their names are too long.");
                 }
             }
         }
-        return [.. groups];
+        return [.. groups.Values];
     }
 
-    public async Task<IReadOnlyList<RemoteCommit>> ReadCommitsAsync(string group, IReadOnlyList<RemotePartition> partitions, CancellationToken ct) =>
-        partitions.Count == 0 ? [] : await AskCoordinatorAsync(group, c => c.ReadCommitsAsync(group, [.. partitions.Distinct()], ct), ct);
+    public async Task<IReadOnlyList<RemoteCommit>> ReadCommitsAsync(string group, IReadOnlyList<RemotePartition>? partitions, CancellationToken ct) =>
+        partitions is [] ? [] : await AskCoordinatorAsync(group, c => c.ReadCommitsAsync(group, partitions?.ToHashSet(), ct), ct);
 
     public Task CommitAsync(string group, IReadOnlyList<RemoteCommit> commits, CancellationToken ct) => commits.Count == 0
         ? Task.CompletedTask

@@ -18,7 +18,11 @@ internal sealed class LinkParts
     public LinkParts(CoreParts core, RoleParts parts, IRecovery? recovery)
     {
         LinkServices services = new(
-            core.Ports, core.Options.Regions, core.Catalog, core.Buffers, core.Loops, parts.AgentGroup ?? "", core.Logger<LinkKeeper>());
+            core.Ports, core.Options.Regions, core.Catalog, core.Buffers, core.Loops, parts.AgentGroup ?? "", core.Logger<LinkKeeper>())
+        {
+            IsUpgraded = () => parts.Follower?.View.Nodes.Any(
+                static n => Version.TryParse(n.Session.Version, out Version? version) && version is { Major: 0, Minor: < 6 }) != true,
+        };
         AsyncSignal wake = new(core.Ports.Clock);
         MergeMemory memory = new(core.Options.Regions.StateBytesMax);
         RegionTopics regions = new(
@@ -32,7 +36,8 @@ internal sealed class LinkParts
             services, parts.Writes.Led, wake, copiers, new GateKeeper(services, parts.Writes.Uploads, copiers, wake.Set), regions, stewards,
             () => ((StoredPartitions)parts.Partitions).SkipProducerIdsBelow(StoredMirror.ProducerIdMin));
         Admin = new MirrorAdmin(
-            services, parts.Topics, factory, patterns, new MirrorRestarts(services, parts.Topics, factory, recovery), views, regions);
+            services, parts.Topics, factory, patterns, new MirrorRestarts(services, parts.Topics, factory, parts.Partitions, views, recovery), views,
+            regions, new OverdueRecords(services, parts.Partitions));
         parts.Topics.IsMirror = services.IsMirrorAsync;
         LinkGauges.Observe(services, parts.Writes.Led, copiers, regions, stewards, memory);
 

@@ -68,6 +68,7 @@ internal static class MetricGauges
             "streamhouse.mirror.lag.offsets", null, "Offsets of the source that a mirror still lacks, by topic and link."),
         ObservedMetric.MirrorLagSeconds => (
             "streamhouse.mirror.lag", "s", "Time since a mirror last had everything. It grows while the link is down."),
+        ObservedMetric.MirrorOffsetsAge => ("streamhouse.mirror.group.offsets.age", "s", "Time since a mirror's group offsets were read at its source."),
         ObservedMetric.MirrorStrayOffsets => ("streamhouse.mirror.stray.offsets", null, "Offsets that only the source of a promoted mirror has."),
         ObservedMetric.MirrorPartitions => (
             "streamhouse.mirror.partitions", null, "Partitions of mirrors that this server leads, by topic, link and state."),

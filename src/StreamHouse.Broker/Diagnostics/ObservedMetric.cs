@@ -99,6 +99,9 @@ public enum ObservedMetric
     /// <summary>Offsets that only the source of a promoted mirror has.</summary>
     MirrorStrayOffsets,
 
+    /// <summary>Time since the stored group offsets of a mirror were read at its source.</summary>
+    MirrorOffsetsAge,
+
     /// <summary>Partitions of mirrors that this server leads, by topic, link and state.</summary>
     MirrorPartitions,
 

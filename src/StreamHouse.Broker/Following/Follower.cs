@@ -86,7 +86,11 @@ internal abstract class Follower(PartitionWriter writer, string sourceTopic, Lin
     public abstract Task<bool> TakeAsync(RemoteBatches fetched, long receivedAt, CancellationToken ct);
 
     /// <summary>Handles a position that is not in the source's log.</summary>
-    public abstract void OnOutOfRange(long logStart, long highWatermark);
+    /// <param name="logStart">The source's log start.</param>
+    /// <param name="highWatermark">Its high watermark.</param>
+    /// <param name="receivedAt">When they arrived, as a timestamp of the clock.</param>
+    /// <param name="ct">Cancels the call.</param>
+    public abstract Task OnOutOfRangeAsync(long logStart, long highWatermark, long receivedAt, CancellationToken ct);
 
     public void End() => _isEnded = true;
 

@@ -171,11 +171,12 @@ internal sealed class Lane<T>(LinkReader<T> reader, IRemoteLog remote, int broke
         }
     }
 
-    private static async Task ExplainRangesAsync(IRemoteBroker broker, List<T> followers, CancellationToken ct)
+    private async Task ExplainRangesAsync(IRemoteBroker broker, List<T> followers, CancellationToken ct)
     {
         List<RemoteRead> reads = followers.ConvertAll(f => f.Target);
         IReadOnlyList<RemoteOffset> starts = await broker.FindOffsetsAsync(reads, isEarliest: true, ct);
         IReadOnlyList<RemoteOffset> ends = await broker.FindOffsetsAsync(reads, isEarliest: false, ct);
+        long receivedAt = services.Clock.GetTimestamp();
         for (int i = 0; i < followers.Count; i++)
         {
             long position = followers[i].Position;
@@ -183,11 +184,15 @@ internal sealed class Lane<T>(LinkReader<T> reader, IRemoteLog remote, int broke
                 ?? (starts[i].Offset < 0 || ends[i].Offset < starts[i].Offset || (position >= starts[i].Offset && position <= ends[i].Offset)
                     ? $"The source refuses offset {position}, but says that its log has {starts[i].Offset} to {ends[i].Offset}."
                     : null);
-            if (problem is null)
+            try
             {
-                followers[i].OnOutOfRange(starts[i].Offset, ends[i].Offset);
+                await (problem is null ? followers[i].OnOutOfRangeAsync(starts[i].Offset, ends[i].Offset, receivedAt, ct) : Task.CompletedTask);
             }
-            else
+            catch (Exception e) when (e is BrokerException or IOException)
+            {
+                problem = e.Message;
+            }
+            if (problem is not null)
             {
                 Refuse(followers[i], problem);
             }

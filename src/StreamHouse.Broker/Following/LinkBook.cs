@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Following;
@@ -56,6 +57,9 @@ internal sealed class LinkBook
     {
         while (FindMirror(topic) is { } present && change(present) is var changed && changed != present)
         {
+            Invariant.Check(changed.Topic == topic && changed.Version == present.Version, "A change of a mirror names the row that it has read.");
+            Invariant.Check(present.Phase != MirrorPhase.Promoted || changed.Phase == MirrorPhase.Promoted, "A promotion is never undone.");
+            Invariant.Check(changed.Attempt >= present.Attempt, "The attempts of a mirror only grow.");
             bool isStored = await _store.TryChangeMirrorAsync(changed, offsets ?? [], ct);
             await NoteChangeAsync(ct);
             if (isStored)
@@ -65,7 +69,18 @@ internal sealed class LinkBook
         }
     }
 
-    /// <summary>Does the same for an active-active topic, whose row may be missing. Returns the newest row.</summary>
+    /// <summary>Changes a mirror only in the phase and attempt of <paramref name="began"/>. Returns whether it is in them afterwards.</summary>
+    public async Task<bool> ChangeAttemptAsync(
+        StoredMirror began, Func<StoredMirror, StoredMirror> change, CancellationToken ct, IReadOnlyList<CopiedOffset>? offsets = null)
+    {
+        await ChangeMirrorAsync(began.Topic, row => IsSameAttempt(row, began) ? change(row) : row, ct, offsets);
+        return FindMirror(began.Topic) is { } present && IsSameAttempt(present, began);
+    }
+
+    public static bool IsSameAttempt(StoredMirror row, StoredMirror began) =>
+        (row.Topic, row.Generation, row.Phase, row.Attempt) == (began.Topic, began.Generation, began.Phase, began.Attempt);
+
+    /// <summary>Changes an active-active topic, whose row may be missing. Returns the newest row.</summary>
     public async Task<StoredRegion> ChangeRegionAsync(TopicId topic, Func<StoredRegion, StoredRegion> change, CancellationToken ct)
     {
         for (bool isFirst = true; ; isFirst = false)

@@ -21,6 +21,9 @@ internal sealed record LinkServices(
 
     public LinkBook Book { get; } = new(Ports.Metadata);
 
+    /// <summary>Whether all servers have version 0.6 or later. An older one refuses the newer fields and arguments of mirrors.</summary>
+    public Func<bool> IsUpgraded { get; init; } = static () => true;
+
     /// <summary>All background work. The keeper waits for it at the stop.</summary>
     public RunningTasks Tasks { get; } = new();
 

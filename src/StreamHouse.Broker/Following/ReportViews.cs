@@ -26,7 +26,7 @@ internal static class ReportViews
 
     /// <summary>The partition that speaks for the whole.</summary>
     public static MirrorPartition Worst(IReadOnlyList<MirrorPartition> partitions) =>
-        partitions.MaxBy(static p => p.State == MirrorState.Promoted ? -1 : (int)p.State)!;
+        partitions.MaxBy(static p => (p.State == MirrorState.Promoted ? -1 : (int)p.State, p.Problem is not null))!;
 
     /// <summary>The problem of the worst partition. It names the partition, unless all have it.</summary>
     public static string? ProblemOf(IReadOnlyList<MirrorPartition> partitions) => Worst(partitions) is { Problem: { } problem } worst

@@ -33,6 +33,7 @@ internal sealed class LifecycleWorkers : IAsyncDisposable
             new LocalLogDirectory(partitions), ports.Metadata, options, ports.Clock, ports.Metrics, ports.Loggers.CreateLogger<RetentionWorker>())
         {
             MayPrune = TryHoldAsync,
+            FindKept = ct => UnreadRecords.FindAsync(ports.Metadata, ct),
         };
         if (milestones.LastSeen is { } lastSeen)
         {

@@ -19,6 +19,7 @@ public sealed class RetentionWorker
     private readonly WallClockWatch _wallClock;
     private readonly BrokerMetrics _metrics;
     private readonly ILogger<RetentionWorker> _logger;
+    private IReadOnlyDictionary<TopicPartition, long>? _kept;
 
     /// <summary>Creates the worker. <see cref="RunOnceAsync"/> runs it.</summary>
     public RetentionWorker(
@@ -37,6 +38,9 @@ public sealed class RetentionWorker
     /// <summary>Whether this process prunes. In a fleet, one process does that for all.</summary>
     public Func<CancellationToken, Task<bool>> MayPrune { get; init; } = static _ => Task.FromResult(true);
 
+    /// <summary>Finds the offsets that log starts must not pass. A pass calls it once, if something has expired.</summary>
+    public Func<CancellationToken, Task<IReadOnlyDictionary<TopicPartition, long>>>? FindKept { get; init; }
+
     /// <summary>Tells the time at which an earlier run was last seen. Call it before the first pass.</summary>
     public void Expect(DateTimeOffset lastSeen) => _wallClock.Expect(lastSeen);
 
@@ -44,6 +48,7 @@ public sealed class RetentionWorker
     public async Task RunOnceAsync(CancellationToken ct)
     {
         DateTimeOffset now = ReadClock();
+        _kept = null;
         foreach (LedPartition partition in _logs.LedPartitions)
         {
             await RetireAsync(partition, now, ct);
@@ -136,6 +141,10 @@ public sealed class RetentionWorker
         LedPartition partition, long start, IReadOnlyList<SegmentRow> segments, DateTimeOffset now, CancellationToken ct)
     {
         long wanted = RetentionPolicy.LogStart(segments, partition.Config, now, start, partition.HighWatermark);
+        if (wanted > start && FindKept is not null && (_kept ??= await FindKept(ct)).TryGetValue(partition.Partition, out long kept))
+        {
+            wanted = Math.Min(wanted, kept);
+        }
         if (wanted <= start
             || await _manifest.AdvanceLogStartAsync(partition.Partition, partition.Holder, partition.Epoch, wanted, ct) is not { } inForce)
         {

@@ -9,7 +9,7 @@ using StreamHouse.Contracts.Mirrors;
 
 namespace StreamHouse.Broker.Linking;
 
-/// <summary>The metrics of links. Each server has the series of the partitions that it leads, and the steward has the stray offsets.</summary>
+/// <summary>The metrics of links. Each server has the series of the partitions that it leads, and the steward has the others.</summary>
 internal static class LinkGauges
 {
     public static void Observe(LinkServices services, LedPartitions led, Copiers copiers, RegionTopics regions, Stewards stewards, MergeMemory memory)
@@ -20,6 +20,7 @@ internal static class LinkGauges
         metrics.Observe(
             ObservedMetric.MirrorStrayOffsets, () =>
                 stewards.Promoted.Select(m => MetricSample.Of(m.StrayOffsets, ("topic", m.Topic), ("link", m.Link))));
+        metrics.Observe(ObservedMetric.MirrorOffsetsAge, () => stewards.OffsetAges.Select(m => Sample((m.Topic, m.Link), m.Age.TotalSeconds)));
         metrics.Observe(ObservedMetric.RegionConflicts, () => led.Visible.Where(w => w.Merges is not null).GroupBy(w => w.Topic)
             .Select(topic => MetricSample.Of(topic.Sum(w => w.Merges!.Conflicts), ("topic", topic.Key))));
         metrics.Observe(ObservedMetric.RegionStateBytes, () => memory.Bytes > 0 ? [MetricSample.Of(memory.Bytes)] : []);

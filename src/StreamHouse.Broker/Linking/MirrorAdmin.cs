@@ -13,7 +13,7 @@ namespace StreamHouse.Broker.Linking;
 /// <inheritdoc/>
 internal sealed class MirrorAdmin(
     LinkServices services, TopicAdmin topics, MirrorFactory factory, PatternFollower patterns, MirrorRestarts restarts, MirrorViews views,
-    RegionTopics regions) : IMirrors
+    RegionTopics regions, OverdueRecords overdue) : IMirrors
 {
     private const int PatternsMax = 100;
 
@@ -69,15 +69,24 @@ internal sealed class MirrorAdmin(
                 throw Invalid($"'{topic}' has stopped, so only a forced promotion is possible. {status.Problem}");
             }
         }
-        return await ChangeAsync(topic, mirror => Promote(topic, mirror, promotion), ct);
+        bool warns = promotion == Promotion.Forced && services.IsUpgraded();
+        (string? warning, bool keepsUnread) = warns && services.Catalog.Find(topic) is { } found ? await overdue.JudgeAsync(found.Id, [], ct) : default;
+        return await ChangeAsync(topic, mirror => Promote(topic, Warn(mirror), promotion), ct);
+
+        StoredMirror Warn(StoredMirror mirror) => !warns || mirror.Phase == MirrorPhase.Promoted ? mirror : mirror with
+        {
+            RecordWarnings = Warnings.Join([warning]), KeepsUnread = keepsUnread,
+            GroupWarnings = Warnings.Join([.. Warnings.Split(mirror.GroupWarnings), mirror.SyncProblem]),
+        };
     }
 
     public Task<MirrorRestart> ResetAsync(string topic, Func<TopicDescription, Task> prepareBranch, CancellationToken ct) => RunAsync(
         async () =>
         {
             TopicDescription present = RequireTopic(topic);
-            string branch = await restarts.ResetAsync(present, RequireFollowing(topic, RequireMirror(present)), prepareBranch, ct);
-            return new MirrorRestart(await StatusAsync(topic, ct), branch, 0);
+            (string branch, string[] warnings) =
+                await restarts.ResetAsync(present, RequireFollowing(topic, RequireMirror(present)), prepareBranch, ct);
+            return new MirrorRestart(await StatusAsync(topic, ct) with { Warnings = warnings }, branch, 0);
         },
         ct);
 
@@ -100,6 +109,7 @@ internal sealed class MirrorAdmin(
         async () =>
         {
             StoredMirror mirror = RequireMirror(RequireTopic(topic));
+            await overdue.RequireReadAsync(mirror, ct);
             if (mirror.Phase != MirrorPhase.Promoted)
             {
                 await topics.DeleteAsync(RequireFollowing(topic, mirror).Topic, ct);
@@ -156,7 +166,7 @@ internal sealed class MirrorAdmin(
         (Promotion.Cancel, MirrorPhase.Promoted) =>
             throw Invalid($"'{topic}' is promoted, which cannot be cancelled. Fail back in the other region."),
         (Promotion.Cancel, MirrorPhase.Sealing) =>
-            mirror with { Phase = mirror.OwnsSeal ? MirrorPhase.Unsealing : MirrorPhase.Following, Waiting = null },
+            mirror with { Phase = mirror.OwnsSeal || mirror.HasClaim ? MirrorPhase.Unsealing : MirrorPhase.Following, Waiting = null },
         (Promotion.Cancel, _) or (_, MirrorPhase.Promoted) or (Promotion.Planned, MirrorPhase.Sealing) => mirror,
         (Promotion.Planned, _) => mirror with { Phase = MirrorPhase.Sealing, IsPaused = false, Attempt = mirror.Attempt + 1, Waiting = null },
         (Promotion.Forced, _) =>

@@ -29,11 +29,14 @@ public interface IRemoteLog
     /// <summary>Sets one setting of a topic. Null resets it.</summary>
     Task ChangeSettingAsync(string topic, string name, string? value, CancellationToken ct);
 
-    /// <summary>Lists the consumer groups of all brokers. Null if the source lacks the API.</summary>
-    Task<IReadOnlyList<string>?> ListGroupsAsync(CancellationToken ct);
+    /// <summary>Lists the groups of all brokers, of any type. Null if the source lacks the API.</summary>
+    Task<IReadOnlyList<RemoteGroup>?> ListGroupsAsync(CancellationToken ct);
 
     /// <summary>Reads the committed offsets of a group. Partitions without one are left out. Offsets of open transactions do not count.</summary>
-    Task<IReadOnlyList<RemoteCommit>> ReadCommitsAsync(string group, IReadOnlyList<RemotePartition> partitions, CancellationToken ct);
+    /// <param name="group">The group.</param>
+    /// <param name="partitions">Null for all.</param>
+    /// <param name="ct">Cancels the call.</param>
+    Task<IReadOnlyList<RemoteCommit>> ReadCommitsAsync(string group, IReadOnlyList<RemotePartition>? partitions, CancellationToken ct);
 
     /// <summary>Commits offsets for a group without members. It fails if one is refused.</summary>
     Task CommitAsync(string group, IReadOnlyList<RemoteCommit> commits, CancellationToken ct);

@@ -51,6 +51,11 @@ public enum RemoteError
 /// <param name="Problem">Why the source did not answer, as a sentence.</param>
 public readonly record struct RemoteOffset(long Offset, int Epoch = -1, string? Problem = null);
 
+/// <summary>A group of a source.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="IsShared">Whether it is a share group, whose progress is no offset.</param>
+public readonly record struct RemoteGroup(string Name, bool IsShared = false);
+
 /// <summary>A committed offset of a group at a source.</summary>
 public readonly record struct RemoteCommit(RemotePartition Partition, long Offset, string? Metadata);
 
@@ -75,6 +80,9 @@ public sealed class RemoteFetch(IReadOnlyList<RemoteBatches> partitions, Action 
 /// <param name="Aborted">The aborted transactions that overlap the batches, in any order.</param>
 public sealed record RemoteBatches(long HighWatermark, long LogStart, BufferSlice? Batches, IReadOnlyList<RemoteAbort> Aborted)
 {
+    /// <summary>The first offset of the oldest open transaction, or the high watermark. -1 if the source names none.</summary>
+    public long LastStable { get; init; } = -1;
+
     /// <summary>Why nothing was read.</summary>
     public RemoteError Error { get; init; }
 

@@ -25,10 +25,11 @@ public interface IMirrorStore
     /// <param name="replaced">A live topic with the same name.</param>
     /// <param name="producerIdBase">The cluster's next producer id, if that is still below <see cref="StoredMirror.ProducerIdMin"/>.</param>
     /// <param name="ct">Cancels the call.</param>
+    /// <param name="kept">The partitions whose group offsets pass from the replaced topic to the new one.</param>
     /// <exception cref="BrokerException">The name is taken, or a server has an older version.</exception>
     Task CreateMirrorAsync(
         TopicDescription topic, IReadOnlyList<ReplicaSet>? replicas, StoredMirror mirror, TopicId? replaced, long producerIdBase,
-        CancellationToken ct);
+        CancellationToken ct, IReadOnlyList<KeptOffsets>? kept = null);
 
     /// <summary>Makes a sealed topic a mirror, removes the seal, and marks its group offsets as copied.</summary>
     /// <returns>False if it does not have these final offsets.</returns>
@@ -87,5 +88,8 @@ public enum WriteGate
 /// <param name="SourceOffset">For a promotion, the source's high watermark as last seen, or -1.</param>
 public sealed record GateChange(HeldLease Lease, Guid Holder, long Turn, long EndOffset, long SourceOffset);
 
-/// <summary>A group's offset at a source.</summary>
+/// <summary>The range in which the group offsets of a replaced partition keep their meaning. One outside it moves to its nearer end.</summary>
+public sealed record KeptOffsets(int Partition, long Min, long Max);
+
+/// <summary>A group's offset at a source. -1 if it has none any more, which deletes the copy.</summary>
 public sealed record CopiedOffset(string Group, TopicPartition Partition, long Offset, string? Metadata);

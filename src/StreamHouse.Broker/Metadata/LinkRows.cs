@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
 
@@ -93,6 +94,28 @@ public sealed record StoredMirror(TopicId Topic, string Link, string Source, str
 
     /// <summary>Whether the source of a promoted mirror is gone or has failed back, so that it has no stray records.</summary>
     public bool IsRetired { get; init; }
+
+    // An older server refuses the fields below. So they are set only once all servers know them, and left out until then.
+
+    /// <summary>Whether this mirror may have a claim on the source's seal. <see cref="OwnsSeal"/> is false then.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasClaim { get; init; }
+
+    /// <summary>Whether a failback has kept the topic's own group offsets. The link replaces them, but never deletes them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool InheritsOffsets { get; init; }
+
+    /// <summary>What the stored group offsets lack, one warning a line.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? GroupWarnings { get; init; }
+
+    /// <summary>What the promotion has found out about the records, one warning a line.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? RecordWarnings { get; init; }
+
+    /// <summary>Whether retention keeps the copied records that a group has not read.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool KeepsUnread { get; init; }
 }
 
 /// <summary>A row of <c>mirror_patterns</c>.</summary>

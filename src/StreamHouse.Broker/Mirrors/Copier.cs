@@ -6,6 +6,7 @@ using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Producers;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
@@ -18,9 +19,11 @@ namespace StreamHouse.Broker.Mirrors;
 /// <param name="first">The report to begin with.</param>
 /// <param name="epochs">The stored epochs of the source. The copier keeps the list.</param>
 /// <param name="cleanup">How the source treats tombstones.</param>
+/// <param name="readers">Where the groups are.</param>
 /// <param name="services">What all links share.</param>
 internal sealed class Copier(
-    PartitionWriter writer, StoredMirror mirror, LinkReport first, List<SourceEpoch> epochs, SourceCleanup cleanup, LinkServices services)
+    PartitionWriter writer, StoredMirror mirror, LinkReport first, List<SourceEpoch> epochs, SourceCleanup cleanup, SourceReaders readers,
+    LinkServices services)
     : Follower(writer, mirror.Source, first, services.Clock)
 {
     public const string ResetAdvice = "'streamctl mirror reset' copies the topic again.";
@@ -30,9 +33,10 @@ internal sealed class Copier(
     private volatile StoredMirror _mirror = mirror;
     private volatile ByteRate? _rate;
 
-    // Where a mirror without records begins.
+    // Where a mirror without records begins, or where it goes on after records that no group needs.
     private long _firstOffset;
     private long _sourceStart;
+    private volatile OpenAtSource? _open;
 
     public StoredMirror Mirror => _mirror;
 
@@ -42,17 +46,23 @@ internal sealed class Copier(
 
     public override long Position => Math.Max(LogEnd, _firstOffset);
 
-    /// <summary>The source's log start, as last seen.</summary>
-    public long SourceStart => Volatile.Read(ref _sourceStart);
+    /// <summary>The source's log start, as last seen. While cleanup is paused, it passes no copied record.</summary>
+    public long WantedStart =>
+        Math.Min(Volatile.Read(ref _sourceStart), Writer.Config.IsCleanupPaused ? Volatile.Read(ref _firstOffset) : long.MaxValue);
 
     /// <summary>The source's epoch of the last copied batch. Null before the first one.</summary>
     public int? LastEpoch => EpochBelow(LogEnd);
 
     public long LogEnd => Writer.Describe().LogEndOffset;
 
+    protected override string? Warning => _open is { } open && Clock.GetElapsedTime(open.Since) >= services.Options.SyncInterval
+        ? $"A transaction is open at the source since offset {open.Offset}. The mirror waits until it is committed or aborted there."
+        : null;
+
     /// <summary>Applies the newest row of the mirror.</summary>
     public void Configure(StoredMirror changed, ByteRate? rate)
     {
+        Invariant.Check(changed.Topic == Writer.Partition.Topic, "A copier gets only the row of its own mirror.");
         if (changed.Attempt != _mirror.Attempt)
         {
             Restart();
@@ -66,7 +76,7 @@ internal sealed class Copier(
 
     public void Diverge(string reason) => Stall(MirrorState.Diverged, $"{reason} {ResetAdvice}");
 
-    public override void OnOutOfRange(long logStart, long highWatermark)
+    public override async Task OnOutOfRangeAsync(long logStart, long highWatermark, long receivedAt, CancellationToken ct)
     {
         NoteSource(highWatermark);
         long end = LogEnd;
@@ -74,9 +84,10 @@ internal sealed class Copier(
         {
             Diverge($"The source ends at offset {highWatermark}, but the mirror at {end}.");
         }
-        else if (LastEpoch is null)
+        else if (LastEpoch is null
+            || (!Writer.Config.IsCleanupPaused && await readers.HavePassedAsync(_mirror, Source.Partition, logStart, receivedAt, ct)))
         {
-            _firstOffset = logStart;
+            Volatile.Write(ref _firstOffset, logStart);
         }
         else
         {
@@ -89,9 +100,12 @@ internal sealed class Copier(
         long end = LogEnd;
         NoteSource(fetched.HighWatermark, isFresh: EpochBelow(end) is null);
         CopyPlan plan = new(fetched, Math.Max(end, _firstOffset), end);
-        if (plan.LacksRecords && EpochBelow(end) is not null && MayMissTombstones(await cleanup.ReadAsync(Writer.Config, ct)))
+        if (plan.LacksRecords && EpochBelow(end) is not null && await cleanup.ReadAsync(Writer.Config, ct) is var source && MayMissTombstones(source))
         {
-            Stall(MirrorState.Behind, $"The source was compacted, and the mirror has not caught up for delete.retention.ms. {ResetAdvice}");
+            Stall(
+                MirrorState.Behind,
+                $"The source was compacted, and the mirror has not caught up for its delete.retention.ms of {source.DeleteRetentionMs}. "
+                + $"If a whole copy takes longer than that, first raise delete.retention.ms at the source. {ResetAdvice}");
             return false;
         }
         bool isTaken = true;
@@ -103,9 +117,15 @@ internal sealed class Copier(
                 Diverge($"A batch of the source begins at offset {step.BaseOffset}, but the mirror's batches end at {end}.");
                 return false;
             }
-            isTaken = await AppendAsync(step, end, receivedAt, ct);
+
+            // The gap up to an empty log has no batch that tells its epoch. The last copied epoch may end inside it.
+            bool endsSkip = step is { Batch: null, Epoch: < 0 } && end < _firstOffset && EpochBelow(end) >= 0;
+            isTaken = await AppendAsync(endsSkip ? step with { Epoch = Math.Max(-1, Target.LeaderEpoch) } : step, end, receivedAt, ct);
             end = step.Batch is { } batch ? new RecordBatchView(batch.Span).NextOffset : step.BaseOffset + 1;
         }
+        _open = fetched.LastStable < 0 || fetched.LastStable >= fetched.HighWatermark || Position < fetched.LastStable ? null
+            : _open?.Offset == fetched.LastStable ? _open
+            : new OpenAtSource(fetched.LastStable, receivedAt);
         NoteProgress(LogEnd, receivedAt, isTaken);
         Volatile.Write(ref _sourceStart, LastEpoch is null ? 0 : Math.Max(_firstOffset, fetched.LogStart));
         return isTaken && plan.Problem is { } problem ? throw new BrokerException(BrokerErrorCode.CorruptBatch, problem) : isTaken;
@@ -127,6 +147,8 @@ internal sealed class Copier(
 
     private async ValueTask<bool> AppendAsync(CopyStep step, long end, long receivedAt, CancellationToken ct)
     {
+        Invariant.Check(step.BaseOffset >= end, "A copy never begins below the mirror's end.", services.Loops.Latch);
+        Invariant.Check(step.Epoch >= -1, "A copy has an epoch of the source, or -1.", services.Loops.Latch);
         if (EpochBelow(end) is var last && !(step.Epoch <= last)
             && !await StoreEpochAsync(step.Epoch, last is null ? step.BaseOffset : end, last, ct))
         {
@@ -187,4 +209,6 @@ internal sealed class Copier(
         }
         return outcome == AdmissionOutcome.Admitted;
     }
+
+    private sealed record OpenAtSource(long Offset, long Since);
 }

@@ -4,6 +4,7 @@ using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Requests;
 using StreamHouse.Broker.Uploads;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
@@ -16,6 +17,7 @@ namespace StreamHouse.Broker.Mirrors;
 internal sealed class Copiers(LinkServices services, Uploaders uploads)
 {
     private readonly LogStarts _logStarts = new(services.Metadata);
+    private readonly SourceReaders _readers = new(services);
     private readonly Dictionary<PartitionWriter, Copier> _byWriter = [];
     private volatile Copier[] _all = [];
     private Task _trimming = Task.CompletedTask;
@@ -35,7 +37,7 @@ internal sealed class Copiers(LinkServices services, Uploaders uploads)
             copier!.End();
         }
         List<Copier> added = await CreateAsync(writers.FindAll(w => !_byWriter.ContainsKey(w)), ct);
-        added.ForEach(copier => _byWriter[copier.Writer] = copier);
+        added.ForEach(copier => Invariant.Check(_byWriter.TryAdd(copier.Writer, copier), "A partition has one copier."));
         _all = [.. writers.Select(_byWriter.GetValueOrDefault).OfType<Copier>()];
         foreach (IGrouping<TopicId, Copier> topic in _all.GroupBy(c => c.Writer.Partition.Topic))
         {
@@ -46,7 +48,7 @@ internal sealed class Copiers(LinkServices services, Uploaders uploads)
 
         // A mirror that has just begun above offset 0 does not wait for the interval.
         bool isDue = services.Clock.GetElapsedTime(_trimmedAt) >= services.Options.SyncInterval;
-        Copier[] late = Array.FindAll(_all, c => c.Writer.Describe().LogStartOffset is var start && start < c.SourceStart && (isDue || start == 0));
+        Copier[] late = Array.FindAll(_all, c => c.Writer.Describe().LogStartOffset is var start && start < c.WantedStart && (isDue || start == 0));
         if (_trimming.IsCompleted && late.Length > 0)
         {
             (_trimmedAt, _trimming) = (services.Clock.GetTimestamp(), services.Start(stop => TrimAsync(late, stop), ct));
@@ -73,7 +75,7 @@ internal sealed class Copiers(LinkServices services, Uploaders uploads)
                 LinkReport first = new(
                     new HeldLease(writer.Partition, writer.Epoch), mirror.Link, stays ? last!.State : MirrorState.Starting,
                     writer.Describe().LogEndOffset, last?.SourceOffset ?? -1, last?.CompleteAt ?? mirror.Since, default, stays ? last!.Problem : null);
-                created.Add(new Copier(writer, mirror, first, [.. epochs[writer.Partition]], cleanup, services));
+                created.Add(new Copier(writer, mirror, first, [.. epochs[writer.Partition]], cleanup, _readers, services));
             }
         }
         return created;
@@ -99,7 +101,7 @@ internal sealed class Copiers(LinkServices services, Uploaders uploads)
             try
             {
                 PartitionStatus log = copier.Writer.Describe();
-                await _logStarts.AdvanceAsync(copier.Writer, uploads.Of(copier.Writer), Math.Min(copier.SourceStart, log.HighWatermark), ct);
+                await _logStarts.AdvanceAsync(copier.Writer, uploads.Of(copier.Writer), Math.Min(copier.WantedStart, log.HighWatermark), ct);
             }
             catch (BrokerException e) when (e.Code == BrokerErrorCode.Fenced || copier.IsEnded)
             {

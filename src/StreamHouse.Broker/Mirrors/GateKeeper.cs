@@ -3,6 +3,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Uploads;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Mirrors;
 
@@ -52,6 +53,7 @@ internal sealed class GateKeeper(LinkServices services, Uploaders uploads, Copie
             }
             if (writer.PrepareGateChange(change.Copier?.Report.SourceOffset ?? -1) is { } attempt)
             {
+                Invariant.Check(writer.IsGateChanging, "A gate is stored only while its partition refuses appends.");
                 change.HasAttempt = true;
                 await StoreAsync(writer, attempt, ct);
                 return;

@@ -1,9 +1,7 @@
-using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Following;
-using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Links;
 using StreamHouse.Broker.Metadata;
-using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 
@@ -14,38 +12,69 @@ namespace StreamHouse.Broker.Mirrors;
 /// <param name="Ends">The source's high watermarks after the offsets were read.</param>
 /// <param name="Problem">Why the groups of a pattern are unknown.</param>
 /// <param name="Unread">For each mirror that lacks the offsets of a group, why.</param>
+/// <param name="Warnings">For each mirror whose groups were read, its <see cref="StoredMirror.GroupWarnings"/>.</param>
 internal sealed record OffsetSnapshot(
-    List<CopiedOffset> Offsets, Dictionary<TopicPartition, long> Ends, string? Problem, Dictionary<TopicId, string> Unread);
+    List<CopiedOffset> Offsets, Dictionary<TopicPartition, long> Ends, string? Problem, Dictionary<TopicId, string> Unread,
+    Dictionary<TopicId, string?> Warnings);
 
 /// <summary>
 /// Reads the group offsets of a link. A pipeline commits its input after it has written its output. So its offsets wait until all running mirrors
-/// have what the source had by then. Thread-safe.
+/// have what the source had by then. They pass a mirror that cannot catch up, with a warning. Thread-safe.
 /// </summary>
 internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog remote, MirrorViews views, IPartitions partitions)
 {
-    private const int GroupsAtOnce = 16;
-    private const int OffsetsMax = 500_000;
-    private const int MetadataLengthMax = 4096;
     private const int CatalogWaitsMax = 50;
     private static readonly TimeSpan CatalogPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
-    private IEnumerable<StoredMirror> Running =>
-        services.Book.Rows.Mirrors.Where(m => m.Link.Equals(link, StringComparison.OrdinalIgnoreCase) && IsRunning(m));
+    private Dictionary<TopicId, long> _waitingSince = [];
+    private volatile HashSet<TopicId> _stalled = [];
+
+    private IEnumerable<StoredMirror> All => services.Book.Rows.Mirrors.Where(m => m.Link.Equals(link, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>Notes the mirrors whose sources are deleted, or that have long waited while the source has answered. One caller at a time.</summary>
+    /// <param name="cluster">Describes the sources of all running mirrors. Null if the source is away.</param>
+    /// <param name="ct">Cancels the call.</param>
+    public async Task NoteStallsAsync(RemoteCluster? cluster, CancellationToken ct)
+    {
+        if (cluster is null)
+        {
+            _waitingSince = [];
+            return;
+        }
+        HashSet<string> deleted = [.. cluster.Topics.Where(t => t.IsMissing).Select(t => t.Name)];
+        List<(StoredMirror Mirror, MirrorStatus Status)> waiting =
+            (await DescribeAsync([.. All.Where(IsRunning)], ct)).FindAll(m => m.Status.Partitions.Any(p => p.State == MirrorState.Waiting));
+        _waitingSince = waiting.ToDictionary(m => m.Mirror.Topic, m => _waitingSince.GetValueOrDefault(m.Mirror.Topic, services.Clock.GetTimestamp()));
+        _stalled =
+        [
+            .. waiting.Select(m => m.Mirror)
+                .Where(m => deleted.Contains(m.Source) || services.Clock.GetElapsedTime(_waitingSince[m.Topic]) >= Patience).Select(m => m.Topic),
+        ];
+    }
 
     /// <summary>Reads the offsets of some mirrors.</summary>
     /// <param name="isTarget">Chooses those whose offsets are wanted.</param>
     /// <param name="ct">Cancels the call.</param>
     public async Task<OffsetSnapshot> ReadAsync(Func<StoredMirror, bool> isTarget, CancellationToken ct)
     {
-        OffsetSnapshot read = await ReadCommitsAsync((await ListRunningAsync(ct)).FindAll(m => m.Groups.Length > 0 && isTarget(m)), ct);
-        if (read.Offsets.Count == 0)
+        List<StoredMirror> targets =
+            [.. (await DescribeAsync([.. All], ct)).Where(IsAwaited).Select(m => m.Mirror).Where(m => m.Groups.Length > 0 && isTarget(m))];
+        SourceGroups groups = await SourceGroups.ReadAsync(services, remote, targets, ct);
+        if (groups.Offsets.Count == 0)
         {
-            return read;
+            return new OffsetSnapshot([], [], groups.Problem, groups.Unread, Warn(groups, targets, [], []));
         }
         await LearnMirrorsAsync(ct);
-        Dictionary<TopicPartition, long> ends = await ReadEndsAsync(await ListRunningAsync(ct), ct);
-        IEnumerable<CopiedOffset> known = read.Offsets.Where(o => ends.ContainsKey(o.Partition));
-        return read with { Offsets = [.. known.Select(o => o with { Offset = Math.Min(o.Offset, ends[o.Partition]) })], Ends = ends };
+        List<(StoredMirror Mirror, MirrorStatus Status)> all = await DescribeAsync([.. All], ct);
+        Dictionary<TopicPartition, long> ends = await ReadEndsAsync([.. all.Where(IsAwaited).Select(m => m.Mirror)], ct);
+        HashSet<TopicId> awaited = [.. ends.Keys.Select(p => p.Topic)];
+        List<string> lacking = await ListLackingAsync(all.FindAll(m => !awaited.Contains(m.Mirror.Topic)), ct);
+        IEnumerable<string> topics = groups.Topics.Count == 0 ? [] : (await remote.DescribeAsync(topics: null, ct)).Topics.Select(t => t.Name);
+        List<CopiedOffset> known =
+            [.. groups.Offsets.Where(o => ends.ContainsKey(o.Partition)).Select(o => o with { Offset = Math.Min(o.Offset, ends[o.Partition]) })];
+        targets.RemoveAll(m => !awaited.Contains(m.Topic));
+        return new OffsetSnapshot(known, ends, groups.Problem, groups.Unread, Warn(groups, targets, topics, lacking));
     }
 
     /// <summary>Names a mirror that lacks records of the snapshot. Null if the offsets may be stored.</summary>
@@ -67,15 +96,19 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
         {
             return null;
         }
-        bool isUseless = !lacking.TrueForAll(IsRunning) || (await views.DescribeAsync(lacking!, ct)).Exists(m => Follower.IsStop(m.State));
+        bool isUseless = !lacking.TrueForAll(IsRunning) || !(await DescribeAsync(lacking!, ct)).TrueForAll(IsAwaited);
         return (services.Catalog.Find(lacking[0]?.Topic ?? default)?.Name ?? "", isUseless);
     }
 
     private static bool IsRunning(StoredMirror? mirror) => mirror is { IsPaused: false, Divergence: null, Phase: not MirrorPhase.Promoted };
 
-    // The positions of active-active links mean nothing in a mirror.
-    private static bool IsStorable(string group) => GroupName.IsValid(group) && !group.Contains('\0', StringComparison.Ordinal)
-        && !group.StartsWith(RegionOptions.GroupPrefix, StringComparison.Ordinal);
+    private bool IsAwaited((StoredMirror Mirror, MirrorStatus Status) one) => IsRunning(one.Mirror) && !Follower.IsStop(one.Status.State)
+        && !(_stalled.Contains(one.Mirror.Topic) && one.Status.Partitions.Any(p => p.State == MirrorState.Waiting));
+
+    private Dictionary<TopicId, string?> Warn(SourceGroups groups, List<StoredMirror> targets, IEnumerable<string> topics, List<string> lacking) =>
+        services.IsUpgraded()
+            ? Warnings.OfGroups(groups, targets, [.. All.Select(m => m.Source)], topics, lacking)
+            : targets.ToDictionary(m => m.Topic, m => m.GroupWarnings);
 
     // The output may be in a mirror that another process has just created or resumed.
     private async Task LearnMirrorsAsync(CancellationToken ct)
@@ -83,7 +116,7 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
         for (int waits = 0; waits < CatalogWaitsMax; waits++)
         {
             await services.Book.ReadAsync(ct);
-            if (Running.All(m => m.AgentGroup != services.AgentGroup || services.Catalog.Find(m.Topic) is not null))
+            if (All.Where(IsRunning).All(m => m.AgentGroup != services.AgentGroup || services.Catalog.Find(m.Topic) is not null))
             {
                 return;
             }
@@ -92,79 +125,38 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
         throw new LinkException("This server does not know the topic of a new mirror yet.");
     }
 
-    private async Task<List<StoredMirror>> ListRunningAsync(CancellationToken ct)
-    {
-        List<StoredMirror> running = [.. Running];
-        HashSet<string> stopped = [.. (await views.DescribeAsync(running, ct)).Where(m => Follower.IsStop(m.State)).Select(m => m.Topic)];
-        return running.FindAll(m => services.Catalog.Find(m.Topic) is { } topic && !stopped.Contains(topic.Name));
-    }
+    private async Task<List<(StoredMirror Mirror, MirrorStatus Status)>> DescribeAsync(List<StoredMirror> mirrors, CancellationToken ct) =>
+    [
+        .. mirrors.Join(await views.DescribeAsync(mirrors, ct), m => services.Catalog.Find(m.Topic)?.Name, s => s.Topic, (m, s) => (m, s)),
+    ];
 
-    private async Task<OffsetSnapshot> ReadCommitsAsync(List<StoredMirror> targets, CancellationToken ct)
+    // A mirror that does not run knows only an old end of its source.
+    private async Task<List<string>> ListLackingAsync(List<(StoredMirror Mirror, MirrorStatus Status)> passed, CancellationToken ct)
     {
-        if (targets.Count == 0)
+        ILookup<TopicId, KeyValuePair<TopicPartition, long>>? ends = null;
+        try
         {
-            return new OffsetSnapshot([], [], null, []);
+            List<StoredMirror> unpromoted = [.. passed.Select(m => m.Mirror).Where(m => m.Phase != MirrorPhase.Promoted)];
+            ends = (await ReadEndsAsync(unpromoted, ct)).ToLookup(end => end.Key.Topic);
         }
-        IReadOnlyList<string>? listed = await remote.ListGroupsAsync(ct);
-        string? problem = listed is null && targets.Exists(m => NamePattern.ListNames(m.Groups) is null)
-            ? "The source cannot list its groups, so their offsets do not follow. Name them instead of a pattern, as in 'billing|audit'."
-            : null;
-        Dictionary<string, Func<string, bool>> patterns = targets.Select(m => m.Groups).Distinct().ToDictionary(p => p, NamePattern.Compile);
-        List<CopiedOffset> offsets = [];
-        Dictionary<TopicId, string> unread = [];
-        int failures = 0;
-        foreach (string[] groups in (listed ?? [.. patterns.Keys.SelectMany(p => NamePattern.ListNames(p) ?? [])])
-            .Where(IsStorable).Distinct().Order(StringComparer.Ordinal).Chunk(GroupsAtOnce))
+        catch (LinkException)
         {
-            foreach ((List<StoredMirror> mirrors, List<CopiedOffset> read, string? failure) in await TaskWaits.AllAsync(groups.Select(TryReadAsync)))
-            {
-                offsets.AddRange(read);
-                if (failure is not null)
-                {
-                    // So many failures are the source's, and each can take a timeout.
-                    mirrors.ForEach(++failures < GroupsAtOnce ? m => unread.TryAdd(m.Topic, failure) : throw new LinkException(failure));
-                }
-            }
-            if (offsets.Count > OffsetsMax)
-            {
-                throw new LinkException($"The link's groups have more than {OffsetsMax} offsets. Give its mirrors a narrower pattern for groups.");
-            }
+            // Each of them may lack records.
         }
-        return new OffsetSnapshot(offsets, [], problem, unread);
+        return passed.FindAll(m => m.Mirror.Phase == MirrorPhase.Promoted ? m.Status.StrayOffsets > 0 : Lacks(m.Mirror, m.Status))
+            .ConvertAll(m => m.Status.Topic);
 
-        async Task<(List<StoredMirror>, List<CopiedOffset>, string?)> TryReadAsync(string group)
-        {
-            List<StoredMirror> mirrors = targets.FindAll(m => patterns[m.Groups](group));
-            try
-            {
-                return (mirrors, await ReadGroupAsync(group, mirrors, ct), null);
-            }
-            catch (LinkException e)
-            {
-                return (mirrors, [], Follower.Shorten($"The offsets of the group '{group}' cannot be read. {e.Message}"));
-            }
-        }
-    }
-
-    private async Task<List<CopiedOffset>> ReadGroupAsync(string group, List<StoredMirror> mirrors, CancellationToken ct)
-    {
-        ILookup<RemotePartition, TopicPartition> local = mirrors
-            .SelectMany(m => Enumerable.Range(0, services.Catalog.Find(m.Topic)?.Partitions ?? 0), (mirror, partition) => (mirror, partition))
-            .ToLookup(p => new RemotePartition(p.mirror.Source, p.partition), p => new TopicPartition(p.mirror.Topic, p.partition));
-        string stored = AgentGroupStore.PrefixOf(services.AgentGroup) + group;
-        return local.Count == 0 ? [] :
-        [
-            .. (await remote.ReadCommitsAsync(group, [.. local.Select(p => p.Key)], ct)).Where(c => c.Offset >= 0).SelectMany(
-                c => local[c.Partition],
-                (c, partition) => new CopiedOffset(
-                    stored, partition, c.Offset,
-                    c.Metadata is { Length: <= MetadataLengthMax } text && !text.Contains('\0', StringComparison.Ordinal) ? text : null)),
-        ];
+        bool Lacks(StoredMirror mirror, MirrorStatus status) => ends is null || status.LagOffsets > 0 || Follower.IsStop(status.State)
+            || ends[mirror.Topic].Any(end => end.Value > (status.Partitions.ElementAtOrDefault(end.Key.Partition)?.Offset ?? 0));
     }
 
     // It asks for the partitions again, because the output may be in one that the mirror does not have yet.
     private async Task<Dictionary<TopicPartition, long>> ReadEndsAsync(List<StoredMirror> running, CancellationToken ct)
     {
+        if (running.Count == 0)
+        {
+            return [];
+        }
         RemoteCluster cluster = await remote.DescribeAsync([.. running.Select(m => m.Source).Distinct()], ct);
         ILookup<string, RemoteTopic> topics = cluster.Topics.ToLookup(t => t.Name);
         List<(RemotePartition Remote, TopicPartition Local)> asked = [];
@@ -174,7 +166,7 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
                 && HistoryCheck.Compare(mirror, cluster.ClusterId, topic.Id, out _) is null)
             {
                 asked.AddRange(topic.Problem is { } problem
-                    ? throw new LinkException(problem)
+                    ? throw new LinkException($"They wait for '{mirror.Source}'. {problem}")
                     : Enumerable.Range(0, topic.Leaders.Count).Select(
                         p => (new RemotePartition(topic.Name, p), new TopicPartition(mirror.Topic, p))));
             }

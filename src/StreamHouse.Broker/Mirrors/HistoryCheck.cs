@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Links;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Mirrors;
+using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Mirrors;
 
@@ -62,8 +63,11 @@ internal static class HistoryCheck
         }
         if (end.Offset < copier.LogEnd || (end.Epoch >= 0 && end.Epoch != copier.LastEpoch))
         {
-            copier.Diverge(
-                $"The source has lost copied records. Its epoch {end.Epoch} ends at offset {end.Offset}, and the mirror at {copier.LogEnd}.");
+            // A new replica of Kafka learns its epochs from the batches that are left.
+            string reason = end.Offset >= copier.LogEnd && copier.Writer.Config.CleanupPolicy.HasFlag(CleanupPolicy.Compact)
+                ? $"Either the source has lost copied records, or compaction has emptied their epoch {copier.LastEpoch} and the partition has moved."
+                : "The source has lost copied records.";
+            copier.Diverge($"{reason} Its epoch {end.Epoch} ends at offset {end.Offset}, and the mirror at {copier.LogEnd}.");
             return false;
         }
         return true;

@@ -3,6 +3,7 @@ using StreamHouse.Broker.Links;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
 
@@ -14,11 +15,31 @@ internal sealed record MirrorSource(string ClusterId, RemoteTopic Topic, IReadOn
     /// <summary>Whether the source is a StreamHouse that can seal a topic.</summary>
     public bool CanSeal => Settings?.ContainsKey(TopicConfig.SealedName) == true;
 
+    public bool IsSealed => Settings?.GetValueOrDefault(TopicConfig.SealedName) == "true";
+
     /// <summary>See <see cref="StoredMirror.Generation"/>. 0 if the topic has never been a mirror.</summary>
     public long Generation => FactText.ReadNumber(Settings, LinkFacts.Generation) ?? 0;
 
     /// <summary>Whether the topic is or was a mirror of a topic here.</summary>
     public bool IsMirrorOf(TopicId topic) => Settings?.GetValueOrDefault(LinkFacts.MirrorOf) == topic.ToString();
+
+    /// <summary>Asks the leaders for the log start of each partition.</summary>
+    public async Task<long[]> ReadStartsAsync(IRemoteLog remote, CancellationToken ct)
+    {
+        long[] starts = new long[Topic.Leaders.Count];
+        foreach (IGrouping<int, int> led in Enumerable.Range(0, starts.Length).GroupBy(p => Topic.Leaders[p].Broker))
+        {
+            using IRemoteBroker broker =
+                await remote.ConnectAsync(led.Key >= 0 ? led.Key : throw new LinkException("A partition has no leader at the source."), ct);
+            List<RemoteRead> reads = [.. led.Select(p => new RemoteRead(new RemotePartition(Topic.Name, p), Topic.Id, Topic.Leaders[p].Epoch, 0))];
+            foreach ((int partition, RemoteOffset start) in led.Zip(await broker.FindOffsetsAsync(reads, isEarliest: true, ct)))
+            {
+                starts[partition] = start is { Problem: null, Offset: >= 0 } ? start.Offset
+                    : throw new LinkException(start.Problem ?? "The source names no log start.");
+            }
+        }
+        return starts;
+    }
 
     /// <exception cref="BrokerException">The source has no such topic.</exception>
     public static async Task<MirrorSource> ReadAsync(IRemoteLog remote, string name, CancellationToken ct)
@@ -59,8 +80,12 @@ internal sealed class MirrorFactory(LinkServices services, TopicAdmin topics)
     }
 
     /// <summary>Creates an empty mirror. It may take the place of a sealed topic or of another mirror.</summary>
-    public async Task<TopicId> CreateAsync(string name, MirrorRequest request, MirrorSource source, TopicDescription? replaced, CancellationToken ct)
+    /// <remarks>The new mirror gets the group offsets of the <paramref name="kept"/> partitions.</remarks>
+    public async Task<TopicId> CreateAsync(
+        string name, MirrorRequest request, MirrorSource source, TopicDescription? replaced, CancellationToken ct, List<KeptOffsets>? kept = null)
     {
+        Invariant.Check(kept is null || replaced is not null, "Only a replaced topic passes on group offsets.", services.Loops.Latch);
+        Invariant.Check(kept?.TrueForAll(k => k.Min >= 0 && k.Min <= k.Max) != false, "Kept offsets have a range.", services.Loops.Latch);
         TopicDescription topic = Check(name, request, source, replaced) with
         {
             Id = new TopicId(services.Ports.Random.NextGuid()),
@@ -70,7 +95,7 @@ internal sealed class MirrorFactory(LinkServices services, TopicAdmin topics)
         ReplicaSet? former = replaced is null ? null : (await services.Metadata.ReadLeasesAsync([new TopicPartition(replaced.Id, 0)], ct))[0].Replicas;
         await topics.AddAsync(
             topic, replaced, former is { HasDefaultFactor: false } ? former.Wanted.Count : null,
-            placed => services.Metadata.CreateMirrorAsync(topic, placed, mirror, replaced?.Id, producerIdBase, CancellationToken.None), ct);
+            placed => services.Metadata.CreateMirrorAsync(topic, placed, mirror, replaced?.Id, producerIdBase, CancellationToken.None, kept), ct);
         await services.Book.NoteChangeAsync(ct);
         return topic.Id;
     }

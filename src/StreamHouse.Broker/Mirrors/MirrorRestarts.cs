@@ -1,8 +1,11 @@
 using StreamHouse.Broker.Following;
+using StreamHouse.Broker.Groups;
+using StreamHouse.Broker.Links;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
+using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Recovery;
 using StreamHouse.Contracts.Topics;
 
@@ -12,42 +15,95 @@ namespace StreamHouse.Broker.Mirrors;
 /// Resets and failbacks. A topic with records that its source lacks is kept as a branch, and a new mirror takes its name. Truncating it would be wrong,
 /// because compaction may have removed values in favour of those records. Thread-safe.
 /// </summary>
-internal sealed class MirrorRestarts(LinkServices services, TopicAdmin topics, MirrorFactory factory, IRecovery? recovery)
+internal sealed class MirrorRestarts(
+    LinkServices services, TopicAdmin topics, MirrorFactory factory, IPartitions partitions, MirrorViews views, IRecovery? recovery)
 {
     private const int BaseNameLengthMax = 230;
     private static readonly TimeSpan SealWaitMax = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan SealPause = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Returns the name of the branch.</summary>
-    public async Task<string> ResetAsync(TopicDescription topic, StoredMirror mirror, Func<TopicDescription, Task> prepare, CancellationToken ct)
+    private AgentGroupStore Groups => new(services.Metadata, services.AgentGroup);
+
+    /// <summary>Returns the name of the branch, and warnings about the groups.</summary>
+    public async Task<(string Branch, string[] Warnings)> ResetAsync(
+        TopicDescription topic, StoredMirror mirror, Func<TopicDescription, Task> prepare, CancellationToken ct)
     {
-        MirrorSource source = await MirrorSource.ReadAsync(services.RequireLink(mirror.Link).Remote, mirror.Source, ct);
+        IRemoteLog remote = services.RequireLink(mirror.Link).Remote;
+        MirrorSource source = await MirrorSource.ReadAsync(remote, mirror.Source, ct);
         MirrorRequest request = new(mirror.Link) { Groups = mirror.Groups, CopiesAcls = mirror.CopiesAcls, BytesPerSecond = mirror.BytesPerSecond };
-        return await ReplaceAsync(topic, request, source, prepare, ct);
+        await RefuseReadersAsync(topic, ct);
+
+        // In another history, an offset can stand for any record. Only the log start skips none.
+        bool isOther = mirror.Divergence is not null || HistoryCheck.Compare(mirror, source.ClusterId, source.Topic.Id, out _) is not null;
+        HashSet<int> diverged =
+        [
+            .. (await views.DescribeAsync([mirror], ct)).SelectMany(m => m.Partitions)
+                .Where(p => p.State == MirrorState.Diverged).Select(p => p.Partition),
+        ];
+        List<KeptOffsets> kept =
+        [
+            .. (await source.ReadStartsAsync(remote, ct)).Select(
+                (start, p) => new KeptOffsets(p, start, isOther || diverged.Contains(p) ? start : long.MaxValue)),
+        ];
+        string[] moved =
+        [
+            .. (await Groups.ListOffsetsAsync(ct)).Where(o => o.Partition.Topic == topic.Id)
+                .Where(o => !services.IsUpgraded() || o.Offset > (kept.ElementAtOrDefault(o.Partition.Partition)?.Max ?? -1)).Select(o => o.Group),
+        ];
+        string outcome = services.IsUpgraded()
+            ? "The source has another history. Unless it has offsets for them, these groups begin at its log start"
+            : "A server has an older version. Unless the source has offsets for them, these groups have none";
+        string branch = await ReplaceAsync(topic, request, source, kept, prepare, ct);
+        return (branch, moved.Length == 0 ? [] : [Follower.Shorten($"{outcome}: {Warnings.List(moved)}.")]);
     }
 
     /// <summary>Returns the name of the branch, or null, and the offsets that only the branch has.</summary>
     public async Task<(string? Branch, long Stray)> FailBackAsync(
         TopicDescription topic, MirrorRequest request, Func<TopicDescription, Task> prepare, CancellationToken ct)
     {
-        MirrorSource source = await MirrorSource.ReadAsync(services.RequireLink(request.Link).Remote, request.Source ?? topic.Name, ct);
+        IRemoteLog remote = services.RequireLink(request.Link).Remote;
+        MirrorSource source = await MirrorSource.ReadAsync(remote, request.Source ?? topic.Name, ct);
         if (FindObstacle(topic, source) is { } obstacle)
         {
             throw new BrokerException(BrokerErrorCode.InvalidRequest, obstacle);
         }
         Dictionary<long, long[]> promoted = FactText.ReadRows(source.Settings!, LinkFacts.PromotedOffsets, columns: 3);
         Dictionary<int, long> final = await SealAsync(topic, ct);
-        if (await EndsAtPromotionAsync(topic, final, promoted, ct))
+        await RefuseReadersAsync(topic, ct);
+        long[] starts = await source.ReadStartsAsync(remote, ct);
+
+        // In place, the log starts would follow the source, and delete the last copy of records that a paused cleanup protects.
+        bool hasOlder = topic.Config.IsCleanupPaused
+            && (await partitions.ReadAsync(topic.Id, ct)).Zip(starts).Any(p => p.First.LogStartOffset < Math.Min(p.Second, p.First.HighWatermark));
+        if (!hasOlder && await EndsAtPromotionAsync(topic, final, promoted, ct))
         {
             long promotedAtMs =
                 Math.Clamp(FactText.ReadNumber(source.Settings, LinkFacts.PromotedAt) ?? 0, 0, services.Clock.GetUtcNow().ToUnixTimeMilliseconds());
-            StoredMirror mirror = factory.Plan(topic.Id, request, source) with { Since = DateTimeOffset.FromUnixTimeMilliseconds(promotedAtMs) };
+            StoredMirror mirror = factory.Plan(topic.Id, request, source) with
+            {
+                Since = DateTimeOffset.FromUnixTimeMilliseconds(promotedAtMs), InheritsOffsets = services.IsUpgraded(),
+            };
             await topics.ApplyAsync(topic.Id, present => TurnAsync(present, mirror, final), ct);
             await services.Book.NoteChangeAsync(ct);
             return (null, 0);
         }
         long stray = final.Sum(end => Math.Max(0, end.Value - (promoted.GetValueOrDefault(end.Key)?[1] ?? 0)));
-        return (await ReplaceAsync(topic, request, source, prepare, ct), stray);
+
+        // Both topics have the same records below the promotion.
+        List<KeptOffsets> kept = [.. starts.Select((start, p) => new KeptOffsets(p, start, Math.Max(start, promoted.GetValueOrDefault(p)?[1] ?? 0)))];
+        return (await ReplaceAsync(topic, request, source, kept, prepare, ct), stray);
+    }
+
+    // A running member would commit its old position in the new history. Its group would then skip records, and no longer follow the source.
+    private async Task RefuseReadersAsync(TopicDescription topic, CancellationToken ct)
+    {
+        if ((await Groups.ListMembersAsync(ct)).Where(g => StoredReaders.Reads(g, topic.Name)).Select(g => g.Group.Group).ToList() is [_, ..] readers)
+        {
+            string seal = services.Catalog.Find(topic.Id)?.Config.IsSealed == true ? " The topic is sealed meanwhile." : "";
+            throw new BrokerException(
+                BrokerErrorCode.GroupSubscribedToTopic,
+                Follower.Shorten($"Stop the consumers of '{topic.Name}' first.{seal} These groups are active: {Warnings.List(readers)}."));
+        }
     }
 
     private string? FindObstacle(TopicDescription topic, MirrorSource source) =>
@@ -103,7 +159,8 @@ internal sealed class MirrorRestarts(LinkServices services, TopicAdmin topics, M
             : throw new BrokerException(BrokerErrorCode.InvalidRequest, $"'{present.Name}' has changed during the failback. Run it again.");
 
     private async Task<string> ReplaceAsync(
-        TopicDescription topic, MirrorRequest request, MirrorSource source, Func<TopicDescription, Task> prepare, CancellationToken ct)
+        TopicDescription topic, MirrorRequest request, MirrorSource source, List<KeptOffsets> kept, Func<TopicDescription, Task> prepare,
+        CancellationToken ct)
     {
         factory.Check(topic.Name, request, source, topic);
         string stem = $"{topic.Name[..Math.Min(topic.Name.Length, BaseNameLengthMax)]}.diverged";
@@ -125,7 +182,8 @@ internal sealed class MirrorRestarts(LinkServices services, TopicAdmin topics, M
                 BrokerErrorCode.TimedOut,
                 $"The branch '{name}' lacks the newest records, so '{topic.Name}' stays as it is. Delete the branch, and retry.");
         }
-        await factory.CreateAsync(topic.Name, request, source, services.Catalog.Find(topic.Id) ?? topic, ct);
+        await RefuseReadersAsync(topic, ct);
+        await factory.CreateAsync(topic.Name, request, source, services.Catalog.Find(topic.Id) ?? topic, ct, services.IsUpgraded() ? kept : null);
         return name;
     }
 }

@@ -51,6 +51,7 @@ internal sealed class MirrorViews(LinkServices services, Copiers copiers)
         return new MirrorStatus(topic.Name, mirror.Link, mirror.Source, isPromoting ? MirrorState.Promoting : worst, problem, partitions)
         {
             Groups = mirror.Groups, CopiesAcls = mirror.CopiesAcls, BytesPerSecond = mirror.BytesPerSecond, IsForced = mirror.IsForced,
+            Warnings = [.. Warnings.Split(mirror.RecordWarnings), .. Warnings.Split(mirror.GroupWarnings)],
         };
     }
 

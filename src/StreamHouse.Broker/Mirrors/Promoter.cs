@@ -4,6 +4,7 @@ using StreamHouse.Broker.Links;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
@@ -20,7 +21,10 @@ internal sealed class Promoter(
     private const int TopicsAtOnce = 16;
     private const int NamedPartitionsMax = 10;
 
+    private readonly SourceSeal _seal = new(services, remote);
+    private readonly OverdueRecords _overdue = new(services, partitions);
     private readonly Lock _lock = new();
+    private readonly Dictionary<TopicId, long> _olderAtSource = [];
     private readonly Dictionary<(TopicId, int Attempt), (IReadOnlyList<long> Ends, long Since)> _standing = [];
     private (OffsetSnapshot Offsets, List<StoredMirror> For)? _pending;
 
@@ -32,7 +36,7 @@ internal sealed class Promoter(
         {
             ready.AddRange((await TaskWaits.AllAsync(some.Select(m => AdvanceAsync(m, ct)))).OfType<StoredMirror>());
         }
-        if (_pending?.For.TrueForAll(m => ready.Exists(r => IsSame(r, m))) != true)
+        if (_pending?.For.TrueForAll(m => ready.Exists(r => LinkBook.IsSameAttempt(r, m))) != true)
         {
             _pending = null;
         }
@@ -43,22 +47,12 @@ internal sealed class Promoter(
         }
     }
 
-    private static bool IsSame(StoredMirror row, StoredMirror began) =>
-        (row.Topic, row.Phase, row.Attempt) == (began.Topic, began.Phase, began.Attempt);
-
     private static string Name(List<int> partitions) => (partitions.Count == 1 ? "partition " : "partitions ")
         + string.Join(", ", partitions.Take(
             NamedPartitionsMax)) + (partitions.Count > NamedPartitionsMax ? $" and {partitions.Count - NamedPartitionsMax} more" : "");
 
     private Task<bool> NoteAsync(StoredMirror mirror, string? waiting, CancellationToken ct) =>
-        ChangeAsync(mirror, row => row with { Waiting = waiting is null ? null : Follower.Shorten(waiting) }, ct);
-
-    private async Task<bool> ChangeAsync(
-        StoredMirror began, Func<StoredMirror, StoredMirror> change, CancellationToken ct, IReadOnlyList<CopiedOffset>? offsets = null)
-    {
-        await services.Book.ChangeMirrorAsync(began.Topic, row => IsSame(row, began) ? change(row) : row, ct, offsets);
-        return services.Book.FindMirror(began.Topic) is { } present && IsSame(present, began);
-    }
+        services.Book.ChangeAttemptAsync(mirror, row => row with { Waiting = waiting is null ? null : Follower.Shorten(waiting) }, ct);
 
     // Returns the mirror if it has all records that the source will ever have.
     private async Task<StoredMirror?> AdvanceAsync(StoredMirror mirror, CancellationToken ct)
@@ -68,8 +62,9 @@ internal sealed class Promoter(
         {
             if (mirror.Phase == MirrorPhase.Unsealing)
             {
-                await remote.ChangeSettingAsync(mirror.Source, TopicConfig.SealedName, value: null, ct);
-                await ChangeAsync(mirror, static row => row with { Phase = MirrorPhase.Following, OwnsSeal = false, Waiting = null }, ct);
+                await _seal.ReleaseAsync(mirror, ct);
+                await services.Book.ChangeAttemptAsync(
+                    mirror, static row => row with { Phase = MirrorPhase.Following, OwnsSeal = false, HasClaim = false, Waiting = null }, ct);
                 return null;
             }
             waiting = await FindObstacleAsync(mirror, ct);
@@ -94,6 +89,12 @@ internal sealed class Promoter(
         }
         await SourceSplits.FollowAsync(services, topics, mirror.Topic, source.Settings, ct);
         await topics.FollowConfigAsync(mirror.Topic, source.Settings, ct);
+
+        // The source's producers would stop for a promotion that cannot end.
+        if (source.CanSeal && !source.IsSealed && await CompareStartsAsync(mirror, source, ct) is { } shorter)
+        {
+            return shorter;
+        }
         (IReadOnlyList<long>? ends, string? obstacle) =
             source.CanSeal ? await SealAsync(mirror, source, ct) : await AwaitStandstillAsync(mirror, source, ct);
         if (ends is null)
@@ -108,7 +109,33 @@ internal sealed class Promoter(
             : lacking.Count > 0 ? $"The mirror lacks the last records of {Name(lacking)}. {ReportViews.ProblemOf(status.Partitions)}".TrimEnd()
             : status.Partitions.Any(p => p.State != MirrorState.Copying)
                 ? $"The mirror has not compared its history with the source yet. {ReportViews.ProblemOf(status.Partitions)}".TrimEnd()
+            : await CompareStartsAsync(mirror, source, ct) ?? await TakeOverAsync(mirror, source, ct);
+    }
+
+    // Retention or a trim may have run here before a failback. That is a warning, unless the source protects its records.
+    private async Task<string?> CompareStartsAsync(StoredMirror mirror, MirrorSource source, CancellationToken ct)
+    {
+        IReadOnlyList<PartitionStatus> logs = await partitions.ReadAsync(mirror.Topic, ct);
+        long older = logs.All(log => log.LogStartOffset == 0) ? 0
+            : logs.Zip(await source.ReadStartsAsync(remote, ct), (log, start) => Math.Max(0, log.LogStartOffset - start)).Sum();
+        lock (_lock)
+        {
+            _olderAtSource[mirror.Topic] = older;
+        }
+        return older > 0 && source.Settings?.GetValueOrDefault(TopicConfig.CleanupPausedName) == "true"
+            ? $"The mirror lacks the first {older} records of its source, whose cleanup is paused. Cancel the promotion and reset the mirror, "
+                + "or accept the loss with --force."
             : null;
+    }
+
+    private async Task<string?> TakeOverAsync(StoredMirror mirror, MirrorSource source, CancellationToken ct)
+    {
+        if (!source.CanSeal || _seal.Has(mirror, source, SealStep.TakeOver))
+        {
+            return null;
+        }
+        await _seal.AskAsync(mirror, source, SealStep.TakeOver, ct);
+        return "The source hands the topic over.";
     }
 
     // Only a final offset proves the seal. A leader that has not heard of it yet still acknowledges records.
@@ -123,17 +150,13 @@ internal sealed class Promoter(
         {
             return (null, "The source is an active-active topic, so it cannot be sealed. Force this promotion.");
         }
-        if (facts[TopicConfig.SealedName] != "true")
+        if (!_seal.Has(mirror, source, SealStep.Hold))
         {
-            // The source's producers would stop for a promotion that cannot end.
-            if (mirror.SyncProblem is { } problem)
+            if (!source.IsSealed && mirror.SyncProblem is { } problem)
             {
                 return (null, $"The source is not sealed yet. {problem}");
             }
-            if (await ChangeAsync(mirror, static row => row with { OwnsSeal = true }, ct))
-            {
-                await remote.ChangeSettingAsync(mirror.Source, TopicConfig.SealedName, "true", ct);
-            }
+            await _seal.AskAsync(mirror, source, SealStep.Hold, ct);
             return (null, "The source seals the topic.");
         }
 
@@ -184,10 +207,39 @@ internal sealed class Promoter(
             return ($"The last group offsets wait until the mirror '{laggard.Topic}' has caught up. It may have the output of those groups.", []);
         }
         ILookup<TopicId, CopiedOffset> offsets = snapshot.Offsets.ToLookup(o => o.Partition.Topic);
-        DateTimeOffset now = services.Clock.GetUtcNow();
         _pending = null;
-        await TaskWaits.AllAsync(promoted.Where(m => !snapshot.Unread.ContainsKey(m.Topic)).Select(
-            m => ChangeAsync(m, row => row with { Phase = MirrorPhase.Promoted, PromotedAt = now, Waiting = null }, ct, [.. offsets[m.Topic]])));
+
+        // The groups of a mirror that has stopped meanwhile were not read.
+        foreach (StoredMirror[] some in promoted.Where(
+            m => !snapshot.Unread.ContainsKey(m.Topic) && (m.Groups.Length == 0 || snapshot.Warnings.ContainsKey(m.Topic))).Chunk(TopicsAtOnce))
+        {
+            await TaskWaits.AllAsync(some.Select(m => PromoteAsync(m, [.. offsets[m.Topic]], WarningsOf(m), ct)));
+        }
         return (null, snapshot.Unread);
+
+        string? WarningsOf(StoredMirror mirror) => Warnings.Join(
+        [
+            .. Warnings.Split(snapshot.Warnings.GetValueOrDefault(mirror.Topic)),
+            mirror.Groups.Length > 0 && NamePattern.ListNames(mirror.Groups) is null ? snapshot.Problem : null,
+        ]);
+    }
+
+    private async Task<bool> PromoteAsync(StoredMirror mirror, List<CopiedOffset> offsets, string? groupWarnings, CancellationToken ct)
+    {
+        Invariant.Check(mirror.Phase == MirrorPhase.Sealing, "A planned promotion ends only after it has begun.");
+        Invariant.Check(offsets.TrueForAll(o => o.Partition.Topic == mirror.Topic), "A promotion stores only the offsets of its mirror.");
+        long older;
+        lock (_lock)
+        {
+            Invariant.Check(_olderAtSource.Remove(mirror.Topic, out older), "A planned promotion has compared the log starts.");
+        }
+        (string? overdue, bool keepsUnread) = await _overdue.JudgeAsync(mirror.Topic, offsets, ct);
+        string? trimmed = older > 0 ? $"The first {older} records of the source were deleted here before. A failback deletes them there too." : null;
+        DateTimeOffset now = services.Clock.GetUtcNow();
+        return await services.Book.ChangeAttemptAsync(
+            mirror, row => Warn(row) with { Phase = MirrorPhase.Promoted, PromotedAt = now, Waiting = null }, ct, offsets);
+
+        StoredMirror Warn(StoredMirror row) => !services.IsUpgraded() ? row
+            : row with { GroupWarnings = groupWarnings, RecordWarnings = Warnings.Join([trimmed, overdue]), KeepsUnread = keepsUnread };
     }
 }

@@ -5,6 +5,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Mirrors;
 
@@ -23,6 +24,16 @@ internal sealed class Stewards(
 
     private readonly IReadOnlyList<MirrorStatus>?[] _promoted = new IReadOnlyList<MirrorStatus>?[services.Ports.Links.Count];
 
+    private readonly SourceSync?[] _syncs = new SourceSync?[services.Ports.Links.Count];
+
+    /// <summary>The time since the stored group offsets of each running mirror were read. Empty in the other processes.</summary>
+    public IEnumerable<(string Topic, string Link, TimeSpan Age)> OffsetAges =>
+        from link in _links.Index()
+        from copied in _syncs[link.Index]?.CopiedAt ?? Enumerable.Empty<KeyValuePair<TopicId, long>>()
+        let topic = services.Catalog.Find(copied.Key)
+        where topic is not null
+        select (topic.Name, link.Item.Link, services.Clock.GetElapsedTime(copied.Value));
+
     /// <summary>The promoted mirrors, as last seen. Empty in the other processes.</summary>
     public IEnumerable<MirrorStatus> Promoted => _promoted.SelectMany(link => link ?? []);
 
@@ -32,7 +43,8 @@ internal sealed class Stewards(
         {
             IRemoteLog remote = services.Ports.Links[link];
             GroupCopier groups = new(services, link, remote, views, partitions);
-            _ = services.Start(stop => SyncAsync(index, new SourceSync(services, link, remote, topics, patterns, groups), stop), ct);
+            SourceSync sync = _syncs[index] = new SourceSync(services, link, remote, topics, patterns, groups);
+            _ = services.Start(stop => SyncAsync(index, sync, stop), ct);
             _ = services.Start(stop => PromoteAsync(link, promotions, new Promoter(services, remote, topics, groups, views, partitions), stop), ct);
         }
     }
@@ -59,7 +71,7 @@ internal sealed class Stewards(
             if (services.Clock.GetElapsedTime(began) >= interval)
             {
                 began = services.Clock.GetTimestamp();
-                await (isSteward() ? sync.SyncAsync(MirrorsOf(_links[index].Link), ct) : Task.CompletedTask);
+                await sync.SyncAsync(isSteward() ? MirrorsOf(_links[index].Link) : null, ct);
                 Volatile.Write(
                     ref _promoted[index], await views.DescribeAsync(MirrorsOf(_links[index].Link).FindAll(m => m.Phase == MirrorPhase.Promoted), ct));
             }

@@ -38,7 +38,11 @@ internal sealed class RegionFollower(PartitionWriter writer, LinkReport first, R
 
     protected override string? Warning => peer.CommitProblem;
 
-    public override void OnOutOfRange(long logStart, long highWatermark) => _reached = _reached with { Offset = logStart };
+    public override Task OnOutOfRangeAsync(long logStart, long highWatermark, long receivedAt, CancellationToken ct)
+    {
+        _reached = _reached with { Offset = logStart };
+        return Task.CompletedTask;
+    }
 
     public override async Task<bool> TakeAsync(RemoteBatches fetched, long receivedAt, CancellationToken ct)
     {

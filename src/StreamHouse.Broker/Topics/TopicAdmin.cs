@@ -261,7 +261,8 @@ internal sealed class TopicAdmin(
     private async Task<TopicDescription> ChangeForUserAsync(TopicId id, Func<TopicConfig, TopicConfig> change, CancellationToken ct)
     {
         string? mirror = await IsMirror(id, ct) ? Require(id).Name : null;
-        return await ChangeConfigAsync(id, mirror is null ? change : stored => FollowedSettings.RequireSame(mirror, stored, change(stored)), ct);
+        return await ChangeConfigAsync(
+            id, stored => SealClaims.Merge(stored, mirror is null ? change(stored) : FollowedSettings.RequireSame(mirror, stored, change(stored))), ct);
     }
 
     private Task<TopicDescription> ChangeConfigAsync(TopicId id, Func<TopicConfig, TopicConfig> change, CancellationToken ct) => AnswerAsync(

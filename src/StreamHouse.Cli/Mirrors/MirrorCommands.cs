@@ -93,6 +93,7 @@ internal static class MirrorCommands
         async (mirrors, topic, _, ct) =>
         {
             MirrorRestartInfo reset = await mirrors.ResetAsync(topic, ct);
+            MirrorOutput.WriteWarnings(terminal, reset.Mirror);
             string kept = reset.Branch is null ? "" : $" The topic {reset.Branch} keeps the former copy.";
             return new MirrorResult(MirrorJson.Of(reset), $"Mirror {topic} copies its source again.{kept}");
         });

@@ -24,6 +24,7 @@ internal static class MirrorJson
         ["source"] = mirror.Source,
         ["state"] = MirrorOutput.NameOf(mirror.State),
         ["problem"] = mirror.Problem,
+        ["warnings"] = new JsonArray([.. mirror.Warnings.Select(warning => JsonValue.Create(warning))]),
         ["groups"] = mirror.Groups,
         ["acls"] = mirror.CopiesAcls,
         ["bytesPerSecond"] = mirror.BytesPerSecond,

@@ -29,6 +29,10 @@ internal static class MirrorOutput
             Output.Text(terminal, index > 0 ? "\n" : "");
             Output.Table(terminal, columns, rows);
         }
+        foreach (MirrorInfo mirror in all.Mirrors)
+        {
+            WriteWarnings(terminal, mirror);
+        }
         if (all.Links.Count == 0)
         {
             terminal.Error.WriteLine("This server has no links. Its setting Links:NAME:Address adds one (docs/reference/configuration.md).");
@@ -36,6 +40,14 @@ internal static class MirrorOutput
         else if (all.Mirrors.Count + all.Patterns.Count + all.Regions.Count == 0)
         {
             terminal.Error.WriteLine($"There are no mirrors. Create one with 'streamctl mirror create TOPIC --link {all.Links[0].Name}'.");
+        }
+    }
+
+    public static void WriteWarnings(Terminal terminal, MirrorInfo mirror)
+    {
+        foreach (string warning in mirror.Warnings)
+        {
+            terminal.Error.WriteLine($"Warning for {mirror.Topic}: {ForeignText.Printable(warning)}");
         }
     }
 
@@ -49,6 +61,7 @@ internal static class MirrorOutput
                 .Add("Stray offsets", $"{mirror.StrayOffsets}").Add("Groups", mirror.Groups.Length > 0 ? mirror.Groups : "none")
                 .Add("ACLs", mirror.CopiesAcls ? "follow" : "do not follow").Add("Limit", LimitOf(mirror));
             WritePartitions(terminal, fields, mirror.Problem, mirror.Partitions);
+            WriteWarnings(terminal, mirror);
         }
         foreach ((int index, RegionLinkInfo region) in found.Regions.Index())
         {

@@ -120,8 +120,9 @@ internal sealed class PromoteCommand(GlobalOptions globals, Terminal terminal)
 
     private void Write(MirrorInfo mirror, MirrorResults results)
     {
-        string how = mirror.IsForced ? "by force" : "without loss";
+        string how = mirror.IsForced ? "by force" : mirror.Warnings.Count > 0 ? "with warnings" : "without loss";
         results.Add(MirrorResult.Of(mirror, $"Promoted {mirror.Topic} {how}. Producers can write to it."));
+        MirrorOutput.WriteWarnings(terminal, mirror);
         if (mirror.IsForced && results.IsPlain)
         {
             Output.Table(

@@ -50,6 +50,7 @@ internal static class MirrorConversions
             CopiesAcls = mirror.Acls,
             BytesPerSecond = mirror.BytesPerSecond,
             IsForced = mirror.IsForced,
+            Warnings = [.. mirror.Warnings],
             LagOffsets = mirror.LagOffsets,
             Lag = TimeSpan.FromSeconds(mirror.LagSeconds),
             StrayOffsets = mirror.StrayOffsets,

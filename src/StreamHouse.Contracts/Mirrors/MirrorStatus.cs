@@ -70,6 +70,9 @@ public sealed record MirrorStatus(
     /// <summary>Whether the promotion was forced.</summary>
     public bool IsForced { get; init; }
 
+    /// <summary>What a promotion loses or has lost besides the lag, such as the state of a group. They may name topics and groups of the source.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
     /// <summary>The sum over all partitions.</summary>
     public long LagOffsets => Partitions.Sum(static p => p.LagOffsets);
 

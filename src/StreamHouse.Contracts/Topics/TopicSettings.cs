@@ -130,6 +130,7 @@ public static class TopicSettings
         },
         new("streamhouse.regions", Text, "", "The regions of an active-active topic, separated by commas. Each other one needs a link."),
         new("streamhouse.sealed", Flag, "false", "Refuses all records. A planned promotion sets it at the source."),
+        new("streamhouse.sealed.by", Text, "", "The promotions that hold the seal. Mirrors write it, and the last one to cancel removes the seal."),
         new("streamhouse.split.max.partitions", Int, "0", "A topic with a hot partition is split by itself, up to this many partitions. 0 for never.")
         {
             Min = 0, Max = 100_000,

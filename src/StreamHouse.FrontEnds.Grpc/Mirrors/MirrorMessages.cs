@@ -25,6 +25,7 @@ internal static class MirrorMessages
         Acls = mirror.CopiesAcls,
         BytesPerSecond = mirror.BytesPerSecond,
         IsForced = mirror.IsForced,
+        Warnings = { mirror.Warnings },
         LagOffsets = mirror.LagOffsets,
         LagSeconds = mirror.LagSeconds,
         StrayOffsets = mirror.StrayOffsets,

@@ -86,14 +86,16 @@ internal sealed record PatternDetails(string Link, string Pattern, string? Probl
 /// <param name="StrayOffsets">After a promotion, the offsets that only the source has.</param>
 /// <param name="Problem">Why it does not copy everything, or what a promotion waits for.</param>
 /// <param name="Partitions">Absent in a list of topics.</param>
+/// <param name="Warnings">What a promotion loses or has lost besides the lag. Absent if there are none.</param>
 internal sealed record MirrorDetails(
     string Topic, string Link, string Source, string State, string Groups, bool Acls, long BytesPerSecond, bool Forced, long LagOffsets,
-    double LagSeconds, long StrayOffsets, int PartitionCount, string? Problem = null, IReadOnlyList<CopiedPartitionDetails>? Partitions = null)
+    double LagSeconds, long StrayOffsets, int PartitionCount, string? Problem = null, IReadOnlyList<CopiedPartitionDetails>? Partitions = null,
+    IReadOnlyList<string>? Warnings = null)
 {
     public static MirrorDetails Of(MirrorStatus mirror, bool withPartitions = true) => new(
         mirror.Topic, mirror.Link, mirror.Source, CopiedPartitionDetails.NameOf(mirror.State), mirror.Groups, mirror.CopiesAcls,
         mirror.BytesPerSecond, mirror.IsForced, mirror.LagOffsets, mirror.LagSeconds, mirror.StrayOffsets, mirror.Partitions.Count, mirror.Problem,
-        withPartitions ? [.. mirror.Partitions.Select(CopiedPartitionDetails.Of)] : null);
+        withPartitions ? [.. mirror.Partitions.Select(CopiedPartitionDetails.Of)] : null, mirror.Warnings.Count > 0 ? mirror.Warnings : null);
 }
 
 /// <summary>How an active-active topic follows one other region.</summary>

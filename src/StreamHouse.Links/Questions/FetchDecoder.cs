@@ -64,7 +64,7 @@ internal static class FetchDecoder
         bool flexible = version >= FirstFlexibleVersion;
         KafkaErrorCode error = reader.ReadErrorCode();
         long highWatermark = reader.ReadInt64();
-        _ = reader.ReadInt64(); // The last stable offset.
+        long lastStable = reader.ReadInt64();
         long logStart = version >= 5 ? reader.ReadInt64() : -1;
         int count = reader.ReadNullableCount(flexible, elementBytesMin: 2 * sizeof(long));
         RemoteAbort[] aborted = count > 0 ? new RemoteAbort[count] : [];
@@ -85,7 +85,7 @@ internal static class FetchDecoder
         }
         error = error == KafkaErrorCode.None && highWatermark < 0 ? KafkaErrorCode.OffsetNotAvailable : error;
         return error == KafkaErrorCode.None
-            ? new RemoteBatches(highWatermark, Math.Max(-1, logStart), batches, aborted)
+            ? new RemoteBatches(highWatermark, Math.Max(-1, logStart), batches, aborted) { LastStable = Math.Max(-1, lastStable) }
             : RemoteBatches.Refused(
                 error == KafkaErrorCode.OffsetOutOfRange ? RemoteError.OutOfRange : RemoteError.Refused, SourceErrors.Explain(error));
     }

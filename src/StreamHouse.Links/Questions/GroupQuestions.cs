@@ -18,23 +18,23 @@ internal static class GroupQuestions
                 ?? throw connection.Channel.Nonsense("It names no valid address."));
     }
 
-    /// <summary>Lists the broker's consumer groups. A group that only stores offsets has no protocol.</summary>
-    public static async Task<string[]> ListGroupsAsync(this SourceConnection connection, CancellationToken ct)
+    /// <summary>Lists the broker's groups. Any type but <c>share</c> can commit offsets.</summary>
+    public static async Task<RemoteGroup[]> ListGroupsAsync(this SourceConnection connection, CancellationToken ct)
     {
         ListGroupsResponse response = await connection.CallAsync<ListGroupsRequest, ListGroupsResponse>(new(), ct);
         return response.ErrorCode != KafkaErrorCode.None
             ? throw connection.Refusal(response.ErrorCode)
-            : [.. response.Groups.Where(static g => g.ProtocolType is "" or "consumer").Select(static g => g.GroupId)];
+            : [.. response.Groups.Select(static g => new RemoteGroup(g.GroupId, IsShared: g.ProtocolType == "share"))];
     }
 
-    /// <summary>See <see cref="IRemoteLog.ReadCommitsAsync"/>. No partition may occur twice.</summary>
+    /// <summary>See <see cref="IRemoteLog.ReadCommitsAsync"/>.</summary>
     public static async Task<(KafkaErrorCode Error, RemoteCommit[] Commits)> ReadCommitsAsync(
-        this SourceConnection connection, string group, RemotePartition[] partitions, CancellationToken ct)
+        this SourceConnection connection, string group, HashSet<RemotePartition>? partitions, CancellationToken ct)
     {
         OffsetFetchRequest request = new()
         {
             GroupId = group,
-            Topics = [.. partitions.GroupBy(static p => p.Topic).Select(static topic => new OffsetFetchRequest.Topic
+            Topics = partitions is null ? null : [.. partitions.GroupBy(static p => p.Topic).Select(static topic => new OffsetFetchRequest.Topic
             {
                 Name = topic.Key, PartitionIndexes = [.. topic.Select(static p => p.Partition)],
             })],
@@ -44,17 +44,18 @@ internal static class GroupQuestions
         {
             return (response.ErrorCode == KafkaErrorCode.GroupIdNotFound ? KafkaErrorCode.None : response.ErrorCode, []);
         }
-        Answers<RemotePartition, OffsetFetchResponse.Partition> answers = new(connection.Channel, partitions);
-        foreach (OffsetFetchResponse.Topic topic in response.Topics)
-        {
-            Array.ForEach(topic.Partitions, p => answers.Add(new(topic.Name, p.PartitionIndex), p));
-        }
-        OffsetFetchResponse.Partition[] found = answers.Finish();
+
+        // Some sources leave out the partitions without an offset.
+        (RemotePartition Key, OffsetFetchResponse.Partition Answer)[] found =
+        [
+            .. response.Topics.SelectMany(static t => t.Partitions, static (t, p) => (Key: new RemotePartition(t.Name, p.PartitionIndex), p))
+                .Where(p => partitions?.Contains(p.Key) != false).DistinctBy(static p => p.Key),
+        ];
         return (
-            found.Select(static p => p.ErrorCode)
+            found.Select(static p => p.Answer.ErrorCode)
                 .FirstOrDefault(static e => e is not (KafkaErrorCode.None or KafkaErrorCode.UnknownTopicOrPartition)),
-            [.. partitions.Zip(found).Where(static p => p.Second is { ErrorCode: KafkaErrorCode.None, CommittedOffset: >= 0 })
-                .Select(static p => new RemoteCommit(p.First, p.Second.CommittedOffset, p.Second.Metadata))]);
+            [.. found.Where(static p => p.Answer is { ErrorCode: KafkaErrorCode.None, CommittedOffset: >= 0 })
+                .Select(static p => new RemoteCommit(p.Key, p.Answer.CommittedOffset, p.Answer.Metadata))]);
     }
 
     /// <summary>See <see cref="IRemoteLog.CommitAsync"/>. No partition may occur twice.</summary>

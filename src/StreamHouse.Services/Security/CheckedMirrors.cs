@@ -32,7 +32,7 @@ internal sealed class CheckedMirrors(IBroker broker, Caller caller)
         MirrorOverview all = await Mirrors.DescribeAsync(topic, ct);
         return all with
         {
-            Mirrors = [.. all.Mirrors.Where(mirror => caller.May(Right.DescribeTopic, mirror.Topic))],
+            Mirrors = [.. all.Mirrors.Where(mirror => caller.May(Right.DescribeTopic, mirror.Topic)).Select(WithoutNames)],
             Patterns = [.. all.Patterns.Select(WithoutNames)],
             Regions = [.. all.Regions.Where(region => caller.May(Right.DescribeTopic, region.Topic))],
         };
@@ -111,6 +111,10 @@ internal sealed class CheckedMirrors(IBroker broker, Caller caller)
         new CheckedBroker(broker, caller).Spend(branch.Partitions);
         return new CheckedRules(caller).InheritRecordRulesAsync(original, branch.Name, Right.AlterCluster, isDryRun: false, ct);
     }
+
+    private MirrorStatus WithoutNames(MirrorStatus mirror) => mirror.Warnings.Count == 0 || caller.IsSuper || caller.May(Right.AlterCluster)
+        ? mirror
+        : mirror with { Warnings = ["The mirror has warnings. A user who may alter the cluster sees them."] };
 
     // A pattern's problem can name any topic of the source.
     private MirrorPattern WithoutNames(MirrorPattern pattern) => pattern.Problem is null || caller.IsSuper || caller.May(Right.AlterCluster)

@@ -19,6 +19,9 @@ internal static class MirrorSql
     private const string OfLiveTopics = "topic_id IN (SELECT id FROM topics WHERE deleted_at IS NULL)";
     private const long RefreshOffsetsMs = 3_600_000;
 
+    // The values of group_offsets.copied. A local commit has 0. The link replaces both of these, but deletes only what it has written.
+    private const int Copied = 1, Inherited = 2;
+
     public static LinkRows Read(SqlSession session) => new(
         session.Query(
             $"SELECT document, version, promoted_partitions FROM mirrors WHERE {OfLiveTopics} ORDER BY topic_id",
@@ -36,9 +39,11 @@ internal static class MirrorSql
                 JsonSerializer.Deserialize(row.Text(0), LinkJson.Default.StoredRegion)! with { Version = row.Long(1), Replica = row.Long(2) }));
 
     public static bool Create(
-        SqlSession session, TopicDescription topic, IReadOnlyList<ReplicaSet>? replicas, StoredMirror mirror, TopicId? replaced, long producerIdBase)
+        SqlSession session, TopicDescription topic, IReadOnlyList<ReplicaSet>? replicas, StoredMirror mirror, TopicId? replaced, long producerIdBase,
+        IReadOnlyList<KeptOffsets> kept)
     {
         ClusterVersion.Raise(session);
+        bool isReset = replaced is { } former && IsCopying(session, former);
         if (replaced is { } present)
         {
             // Otherwise it could have acknowledged records that its branch lacks.
@@ -50,6 +55,15 @@ internal static class MirrorSql
         _ = replicas is null ? TopicSql.Create(session, topic) : ReplicaSql.CreateTopic(session, topic, replicas);
         Insert(session, mirror, producerIdBase);
         GateSql.BeginCopying(session, topic.Id, fromPartition: 0);
+        session.ExecuteMany(
+            $"""
+            INSERT INTO group_offsets (group_id, topic_id, partition, "offset", leader_epoch, metadata, committed_at, copied)
+            SELECT group_id, @id, partition, CASE WHEN "offset" < @min THEN @min WHEN "offset" > @max THEN @max ELSE "offset" END, -1, metadata,
+                   committed_at, {(isReset ? "copied" : $"{Inherited}")}
+              FROM group_offsets WHERE topic_id = @replaced AND partition = @partition AND "offset" >= 0
+            """,
+            [.. kept.Where(k => k.Partition < topic.Partitions)], ["@id", "@replaced", "@partition", "@min", "@max"],
+            (k, values) => (values[0], values[1], values[2], values[3], values[4]) = (topic.Id.Value, replaced?.Value, k.Partition, k.Min, k.Max));
 
         // Only a higher epoch tells clients that the offsets of this name have changed their meaning.
         session.Execute(
@@ -77,7 +91,8 @@ internal static class MirrorSql
             SELECT topic_id, partition, -1, 0 FROM partition_leases WHERE topic_id = @id AND end_offset > 0
             """,
             id);
-        session.Execute("UPDATE group_offsets SET copied = 1, leader_epoch = -1 WHERE topic_id = @id", id);
+        int mark = mirror.InheritsOffsets ? Inherited : Copied;
+        session.Execute($"UPDATE group_offsets SET copied = {mark}, leader_epoch = -1 WHERE topic_id = @id", id);
         return true;
     }
 
@@ -142,18 +157,26 @@ internal static class MirrorSql
             .. offsets.Select(o => o.Partition.Topic).Distinct().OrderBy(t => t.Value).Where(
                 t => session.LockShared("SELECT 1 FROM mirrors WHERE topic_id = @id AND promoted_partitions = 0", ("@id", t.Value))),
         ];
+        CopiedOffset[] ordered =
+        [
+            .. offsets.Where(o => copying.Contains(o.Partition.Topic)).OrderBy(o => o.Group, StringComparer.Ordinal)
+                .ThenBy(o => o.Partition, TopicPartition.KeyOrder),
+        ];
+        session.ExecuteMany(
+            $"DELETE FROM group_offsets WHERE group_id = @group AND topic_id = @topic AND partition = @partition AND copied = {Copied}",
+            Array.FindAll(ordered, static o => o.Offset < 0), ["@group", "@topic", "@partition"],
+            static (o, values) => (values[0], values[1], values[2]) = (o.Group, o.Partition.Topic.Value, o.Partition.Partition));
         session.ExecuteMany(
             $"""
             INSERT INTO group_offsets (group_id, topic_id, partition, "offset", leader_epoch, metadata, committed_at, copied)
-            VALUES (@group, @topic, @partition, @offset, -1, @metadata, {session.Dialect.Now}, 1)
+            VALUES (@group, @topic, @partition, @offset, -1, @metadata, {session.Dialect.Now}, {Copied})
             ON CONFLICT (group_id, topic_id, partition) DO UPDATE SET
-              "offset" = excluded."offset", metadata = excluded.metadata, committed_at = excluded.committed_at
-             WHERE group_offsets.copied = 1
+              "offset" = excluded."offset", metadata = excluded.metadata, committed_at = excluded.committed_at, copied = {Copied}
+             WHERE group_offsets.copied <> 0
                AND (group_offsets."offset" <> excluded."offset" OR coalesce(group_offsets.metadata, '') <> coalesce(excluded.metadata, '')
-                    OR group_offsets.committed_at < excluded.committed_at - {RefreshOffsetsMs})
+                    OR group_offsets.copied = {Inherited} OR group_offsets.committed_at < excluded.committed_at - {RefreshOffsetsMs})
             """,
-            [.. offsets.Where(o => copying.Contains(o.Partition.Topic)).OrderBy(o => o.Group, StringComparer.Ordinal)
-                .ThenBy(o => o.Partition, TopicPartition.KeyOrder)],
+            Array.FindAll(ordered, static o => o.Offset >= 0),
             ["@group", "@topic", "@partition", "@offset", "@metadata"],
             static (o, values) =>
                 (values[0], values[1], values[2], values[3], values[4]) =

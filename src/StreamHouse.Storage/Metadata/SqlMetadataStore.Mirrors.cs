@@ -21,8 +21,8 @@ public sealed partial class SqlMetadataStore
     /// <inheritdoc/>
     public Task CreateMirrorAsync(
         TopicDescription topic, IReadOnlyList<ReplicaSet>? replicas, StoredMirror mirror, TopicId? replaced, long producerIdBase,
-        CancellationToken ct) =>
-        _sql.WriteAsync(s => MirrorSql.Create(s, topic, replicas, mirror, replaced, producerIdBase), ct);
+        CancellationToken ct, IReadOnlyList<KeptOffsets>? kept = null) =>
+        _sql.WriteAsync(s => MirrorSql.Create(s, topic, replicas, mirror, replaced, producerIdBase, kept ?? []), ct);
 
     /// <inheritdoc/>
     public Task<bool> TurnIntoMirrorAsync(StoredMirror mirror, Dictionary<int, long> finalOffsets, long producerIdBase, CancellationToken ct) =>

@@ -72,7 +72,8 @@ public sealed class ServerLinkTests : FolderTest
         await link.CommitAsync("billing", [new(Partitions[1], 7, "note")], Ct);
         (await link.ReadCommitsAsync("billing", [.. Partitions, new("missing", 0)], Ct)).ShouldBe([new(Partitions[1], 7, "note")]);
         (await link.ReadCommitsAsync("unknown", Partitions, Ct)).ShouldBeEmpty();
-        (await link.ListGroupsAsync(Ct)).ShouldBe(["billing"]);
+        (await link.ListGroupsAsync(Ct)).ShouldBe([new RemoteGroup("billing")]);
+        (await link.ReadCommitsAsync("billing", null, Ct)).ShouldBe([new(Partitions[1], 7, "note")]);
         await FailsAsync(link.CommitAsync("billing", [new(new("missing", 0), 1, null)], Ct), "no such topic");
         (await link.ReadAclsAsync(Ct)).ShouldBeNull();
 

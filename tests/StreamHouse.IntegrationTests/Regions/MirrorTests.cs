@@ -63,6 +63,10 @@ public sealed class MirrorTests
         await Eventually.TrueAsync(async () => (await west.Client.Admin.GetTopicAsync("copy")).Topic.Config["retention.ms"] == "987654321");
         (await west.Client.Admin.GetTopicAsync("copy")).Topic.Durability.ShouldBe(RecordDurability.Object);
         (await west.ReadOffsetAsync("audit", "copy")).ShouldBeNull();
+
+        await east.CreateAsync("billing-sums-changelog");
+        await west.RunAsync("mirror promote copy", 0, "Promoted copy with warnings.", "billing-sums-changelog of billing");
+        (await west.SendAsync("GET /v1/mirrors")).GetProperty("mirrors")[0].GetProperty("warnings").GetArrayLength().ShouldBe(1);
     }
 
     [Fact]

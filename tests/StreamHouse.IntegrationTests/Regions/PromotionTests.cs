@@ -94,7 +94,7 @@ public sealed class PromotionTests
         await using ProducerTransaction transaction = await producer.BeginTransactionAsync();
         await producer.SendAsync("orders", default, "x"u8.ToArray());
         await producer.SendAsync("orders", default, "y"u8.ToArray());
-        await west.UntilAsync("orders", mirror => mirror.LagOffsets == 2);
+        await west.UntilAsync("orders", mirror => mirror is { LagOffsets: 2, Problem: { } problem } && problem.Contains("transaction is open"));
 
         CliRun forced = await west.RunAsync("mirror promote orders --force", 0, "by force", "lower bound", "Transactions can be incomplete.");
 

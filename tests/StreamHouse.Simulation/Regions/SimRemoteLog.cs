@@ -51,17 +51,17 @@ internal sealed class SimRemoteLog(SimNetwork network, SimProcess process, SimRe
             default),
         ct);
 
-    public Task<IReadOnlyList<string>?> ListGroupsAsync(CancellationToken ct) =>
-        Any().CallAsync<IReadOnlyList<string>?>(async b => [.. (await b.Engine.Parts.GroupStore.ListGroupsAsync(default)).Select(g => g.Group)], ct);
+    public Task<IReadOnlyList<RemoteGroup>?> ListGroupsAsync(CancellationToken ct) => Any().CallAsync<IReadOnlyList<RemoteGroup>?>(
+        async b => [.. (await b.Engine.Parts.GroupStore.ListGroupsAsync(default)).Select(g => new RemoteGroup(g.Group))], ct);
 
-    public Task<IReadOnlyList<RemoteCommit>> ReadCommitsAsync(string group, IReadOnlyList<RemotePartition> partitions, CancellationToken ct) =>
+    public Task<IReadOnlyList<RemoteCommit>> ReadCommitsAsync(string group, IReadOnlyList<RemotePartition>? partitions, CancellationToken ct) =>
         Any().CallAsync<IReadOnlyList<RemoteCommit>>(
             async b =>
             [
                 .. (await b.Engine.Parts.GroupStore.FetchOffsetsAsync(group, default))
                     .Select(o => new RemoteCommit(
                         new RemotePartition(b.Topics.Find(o.Partition.Topic)?.Name ?? "", o.Partition.Partition), o.Offset, o.Metadata))
-                    .Where(c => partitions.Contains(c.Partition)),
+                    .Where(c => partitions?.Contains(c.Partition) ?? c.Partition.Topic.Length > 0),
             ],
             ct);
 

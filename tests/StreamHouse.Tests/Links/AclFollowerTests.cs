@@ -32,6 +32,23 @@ public sealed class AclFollowerTests : IAsyncDisposable
         await ShouldHaveAsync("+a Read Topic copy", "+b Write Topic copy", "-c All Topic copy", "-* Read Topic copy", "-e Write Topic copy");
     }
 
+    [Fact]
+    public void Denial_for_one_host_is_no_freeze()
+    {
+        Acl denial = Parse("-* Write Topic orders") with { Host = "127.0.0.9" };
+
+        new AclTranslation([ToSource(denial)]).Of(Orders).ShouldBe([denial with { Name = "copy" }]);
+    }
+
+    [Fact]
+    public void Denial_that_matches_nobody_here_keeps_out_the_allowances_that_it_may_limit()
+    {
+        Acl[] source = [Parse("-x Write Topic or...") with { Principal = "Group:interns" }, Parse("+a Write Topic *"), Parse("+a Read Topic *")];
+
+        new AclTranslation([.. source.Select(ToSource)]).Of(Orders).Where(acl => acl.Permission == AclPermission.Allow)
+            .ShouldBe([Parse("+a Read Topic copy")]);
+    }
+
     [Theory]
     [InlineData("", "")]
     [InlineData(".*", "+a *, +b app-..., +c app-7, +d other, -a app-...")]

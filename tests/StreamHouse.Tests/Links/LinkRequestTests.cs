@@ -151,6 +151,27 @@ public sealed class LinkRequestTests : IAsyncDisposable
         _source.Connections.ShouldBe(ConnectionPool.CallsMax);
     }
 
+    [Fact]
+    public async Task Groups_of_all_types_are_listed_and_asked_without_naming_their_partitions()
+    {
+        _source.Versions[ApiKey.ListGroups] = (0, 4);
+        _source.On(ApiKey.ListGroups, call => call.ReplyAsync(new ListGroupsResponse
+        {
+            Groups = [new() { GroupId = "app", ProtocolType = "streams" }, new() { GroupId = "queue", ProtocolType = "share" }],
+        }));
+        _source.On(ApiKey.FindCoordinator, call => call.ReplyAsync(new FindCoordinatorResponse { Host = "127.0.0.1", Port = _source.Port }));
+        _source.On(ApiKey.OffsetFetch, call => call.ReplyAsync(
+            new OffsetFetchResponse { Topics = [new() { Name = Topic, Partitions = [new() { CommittedOffset = 7, Metadata = "m" }] }] }));
+        using KafkaLink link = _source.Link();
+
+        (await link.ListGroupsAsync(Ct)).ShouldBe([new RemoteGroup("app"), new RemoteGroup("queue", IsShared: true)]);
+        (await link.ReadCommitsAsync("app", null, Ct)).ShouldBe([new(new(Topic, 0), 7, "m")]);
+        _source.Calls.Last().Read<OffsetFetchRequest>().Topics.ShouldBeNull();
+
+        // The source leaves out the partition without an offset.
+        (await link.ReadCommitsAsync("app", [new(Topic, 0), new(Topic, 1)], Ct)).ShouldHaveSingleItem();
+    }
+
     public ValueTask DisposeAsync() => _source.DisposeAsync();
 
     // The records of each partition are one byte: the requested offset.

@@ -6,7 +6,7 @@ using StreamHouse.Records;
 
 namespace StreamHouse.Tests.Regions;
 
-/// <summary>A source with one partition, whose batches a test chooses. It has none of the optional APIs.</summary>
+/// <summary>A source whose partitions all have the batches that a test chooses.</summary>
 internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
 {
     private volatile Log _log = new(0, 0, []);
@@ -28,6 +28,23 @@ internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
     /// <summary>The partitions of each request for ends.</summary>
     public ConcurrentQueue<IReadOnlyList<RemotePartition>> AskedEnds { get; } = [];
 
+    /// <summary>Offsets in partition 0. A group without any is asked of <see cref="ReadCommit"/>, if it is one of <see cref="Groups"/>.</summary>
+    public ConcurrentDictionary<(string Group, string Topic), long> Commits { get; } = [];
+
+    public IReadOnlyList<string> ShareGroups { get; set; } = [];
+
+    /// <summary>The answer to a question for all topics.</summary>
+    public IReadOnlyList<string> Topics { get; set; } = [];
+
+    public string? Deleted { get; set; }
+
+    /// <summary>A topic that has one more offset than it serves, because a transaction is open.</summary>
+    public string? Held { get; set; }
+
+    public RemoteOffset? EpochEnd { get; set; }
+
+    public Action<string, string?> Change { get; set; } = (_, _) => throw new LinkException("It has no settings.");
+
     public int Partitions { get; set; } = 1;
 
     /// <summary>Replaces the log.</summary>
@@ -35,7 +52,8 @@ internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
 
     public Task<RemoteCluster> DescribeAsync(IReadOnlyList<string>? topics, CancellationToken ct) =>
         Task.FromResult(new RemoteCluster(
-            "", [.. (topics ?? []).Select(name => new RemoteTopic(name, default, [.. Enumerable.Repeat(new RemoteLeader(1, -1), Partitions)]))]));
+            "", [.. (topics ?? Topics).Select(name => name == Deleted ? new RemoteTopic(name, default, [], "It is gone.") { IsMissing = true }
+                : new RemoteTopic(name, default, [.. Enumerable.Repeat(new RemoteLeader(1, -1), Partitions)]))]));
 
     public Task<IRemoteBroker> ConnectAsync(int broker, CancellationToken ct) =>
         RefusesLanes ? throw new LinkException("It is away.") : Task.FromResult<IRemoteBroker>(this);
@@ -43,42 +61,56 @@ internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
     public Task<IReadOnlyList<long>> ReadEndsAsync(IReadOnlyList<RemotePartition> partitions, CancellationToken ct)
     {
         AskedEnds.Enqueue(partitions);
-        return Task.FromResult<IReadOnlyList<long>>([.. partitions.Select(_ => _log.End)]);
+        return Task.FromResult<IReadOnlyList<long>>([.. partitions.Select(p => _log.End + (p.Topic == Held ? 1 : 0))]);
     }
 
     public Task<IReadOnlyDictionary<string, string>?> ReadSettingsAsync(string topic, CancellationToken ct) => Task.FromResult(Settings);
 
-    public Task ChangeSettingAsync(string topic, string name, string? value, CancellationToken ct) => throw new LinkException("It has no settings.");
+    public Task ChangeSettingAsync(string topic, string name, string? value, CancellationToken ct)
+    {
+        Change(name, value);
+        return Task.CompletedTask;
+    }
 
-    public Task<IReadOnlyList<string>?> ListGroupsAsync(CancellationToken ct) => Task.FromResult<IReadOnlyList<string>?>(Groups);
+    public Task<IReadOnlyList<RemoteGroup>?> ListGroupsAsync(CancellationToken ct) => Task.FromResult<IReadOnlyList<RemoteGroup>?>(
+        [.. Groups.Union(Commits.Keys.Select(c => c.Group)).Union(ShareGroups).Select(g => new RemoteGroup(g, ShareGroups.Contains(g)))]);
 
-    public async Task<IReadOnlyList<RemoteCommit>> ReadCommitsAsync(string group, IReadOnlyList<RemotePartition> partitions, CancellationToken ct) =>
-        [new RemoteCommit(partitions[0], await ReadCommit(group), null)];
+    public async Task<IReadOnlyList<RemoteCommit>> ReadCommitsAsync(string group, IReadOnlyList<RemotePartition>? partitions, CancellationToken ct) =>
+        partitions is not null ? throw new LinkException("It would answer for each partition.")
+        : Groups.Contains(group) ? [new RemoteCommit(new("t", 0), await ReadCommit(group), null)]
+        : [.. Commits.Where(c => c.Key.Group == group).Select(c => new RemoteCommit(new(c.Key.Topic, 0), c.Value, null))];
 
     public Task CommitAsync(string group, IReadOnlyList<RemoteCommit> commits, CancellationToken ct) => throw new LinkException("It has no groups.");
 
     public Task<IReadOnlyList<SourceAcl>?> ReadAclsAsync(CancellationToken ct) => Task.FromResult<IReadOnlyList<SourceAcl>?>(null);
 
     public Task<IReadOnlyList<RemoteOffset>> FindOffsetsAsync(IReadOnlyList<RemoteRead> partitions, bool isEarliest, CancellationToken ct) =>
-        Task.FromResult<IReadOnlyList<RemoteOffset>>([new RemoteOffset(isEarliest ? _log.Start : _log.End)]);
+        Task.FromResult<IReadOnlyList<RemoteOffset>>([.. partitions.Select(_ => new RemoteOffset(isEarliest ? _log.Start : _log.End))]);
 
     public Task<IReadOnlyList<RemoteOffset>?> FindEpochEndsAsync(IReadOnlyList<RemoteRead> partitions, CancellationToken ct) =>
-        Task.FromResult<IReadOnlyList<RemoteOffset>?>(null);
+        Task.FromResult<IReadOnlyList<RemoteOffset>?>(EpochEnd is { } end ? [.. partitions.Select(_ => end)] : null);
 
     public Task<RemoteFetch> FetchAsync(IReadOnlyList<RemoteRead> partitions, int bytesMax, TimeSpan wait, BufferPool buffers, CancellationToken ct)
     {
         ct.ThrowIfCancellationRequested();
-        (Log log, long offset) = (_log, partitions[0].Offset);
-        byte[] bytes = [.. log.Batches.Where(b => new RecordBatchView(b).NextOffset > offset).SelectMany(b => b)];
-        BufferSlice slice = new(buffers.Rent(bytes.Length + 1), 0, bytes.Length);
-        bytes.CopyTo(slice.Span);
-        return Task.FromResult(new RemoteFetch(
-            [offset < log.Start || offset > log.End ? RemoteBatches.Refused(RemoteError.OutOfRange, "") : new RemoteBatches(log.End, log.Start, slice, Aborted)],
-            () => slice.Owner.Release()));
+        RemoteBatches[] answers = [.. partitions.Select(read => Fetch(read, _log, buffers))];
+        return Task.FromResult(new RemoteFetch(answers, () => Array.ForEach(answers, answer => answer.Batches?.Owner.Release())));
     }
 
     public void Dispose()
     {
+    }
+
+    private RemoteBatches Fetch(RemoteRead read, Log log, BufferPool buffers)
+    {
+        if (read.Partition.Topic == Deleted || read.Offset < log.Start || read.Offset > log.End)
+        {
+            return RemoteBatches.Refused(read.Partition.Topic == Deleted ? RemoteError.Refused : RemoteError.OutOfRange, "It is gone.");
+        }
+        byte[] bytes = [.. log.Batches.Where(b => new RecordBatchView(b).NextOffset > read.Offset).SelectMany(b => b)];
+        BufferSlice slice = new(buffers.Rent(bytes.Length + 1), 0, bytes.Length);
+        bytes.CopyTo(slice.Span);
+        return new RemoteBatches(log.End + (read.Partition.Topic == Held ? 1 : 0), log.Start, slice, Aborted) { LastStable = log.End };
     }
 
     private sealed record Log(long Start, long End, byte[][] Batches);

@@ -30,9 +30,9 @@ internal sealed class SplitSource(long splitOffset) : IRemoteLog, IRemoteBroker
 
     public Task ChangeSettingAsync(string topic, string name, string? value, CancellationToken ct) => throw new LinkException("It has no settings.");
 
-    public Task<IReadOnlyList<string>?> ListGroupsAsync(CancellationToken ct) => Task.FromResult<IReadOnlyList<string>?>([]);
+    public Task<IReadOnlyList<RemoteGroup>?> ListGroupsAsync(CancellationToken ct) => Task.FromResult<IReadOnlyList<RemoteGroup>?>([]);
 
-    public Task<IReadOnlyList<RemoteCommit>> ReadCommitsAsync(string group, IReadOnlyList<RemotePartition> partitions, CancellationToken ct) =>
+    public Task<IReadOnlyList<RemoteCommit>> ReadCommitsAsync(string group, IReadOnlyList<RemotePartition>? partitions, CancellationToken ct) =>
         throw new LinkException("It has no groups.");
 
     public Task CommitAsync(string group, IReadOnlyList<RemoteCommit> commits, CancellationToken ct) => throw new LinkException("It has no groups.");

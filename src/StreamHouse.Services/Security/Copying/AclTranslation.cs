@@ -18,16 +18,34 @@ internal sealed class AclTranslation(IReadOnlyList<SourceAcl> source)
     {
         if (!_byGroups.TryGetValue(mirror.Groups, out Acl[]? groups))
         {
-            _byGroups[mirror.Groups] = groups = [.. OfGroups(mirror.Groups).Take(AclsMax + 1)];
+            groups = [.. OfGroups(mirror.Groups).Take(AclsMax + 1)];
+            _byGroups[mirror.Groups] = groups = groups.Length > AclsMax ? groups : WithoutDoubtful(groups);
         }
-        return _acls[ResourceType.Topic].Where(acl => acl.AppliesTo(mirror.Source) && !IsFreeze(acl, mirror.Source))
-            .Select(acl => acl with { Name = mirror.Topic, Pattern = PatternType.Literal }).Concat(groups);
+        return WithoutDoubtful(
+        [
+            .. _acls[ResourceType.Topic].Where(acl => acl.AppliesTo(mirror.Source) && !IsFreeze(acl, mirror.Source))
+                .Select(acl => acl with { Name = mirror.Topic, Pattern = PatternType.Literal }),
+        ]).Concat(groups);
+    }
+
+    // A denial for another kind of principal, such as an LDAP group, matches nobody here. At the source it may hold for any allowed user.
+    private static Acl[] WithoutDoubtful(Acl[] acls)
+    {
+        Acl[] foreign = Array.FindAll(
+            acls, static acl => acl.Permission == AclPermission.Deny && !acl.Principal.StartsWith(Acl.UserPrefix, StringComparison.Ordinal));
+        return Array.FindAll(acls, acl => acl.Permission == AclPermission.Deny || !Array.Exists(foreign, denial => Limits(denial, acl)));
+
+        static bool Limits(Acl denial, Acl allowance) => ScopeOf(denial).Intersect(ScopeOf(allowance)) is not null
+            && (denial.Operation is AclOperation.All or AclOperation.Describe || allowance.Operation == AclOperation.All
+                || denial.Operation == allowance.Operation
+                || (denial.Operation, allowance.Operation) is (AclOperation.DescribeConfigs, AclOperation.AlterConfigs));
     }
 
     // The operator stops the producers of a Kafka topic with this ACL. Here it would stop them after the promotion too.
     private static bool IsFreeze(Acl acl, string topic) => acl.Name == topic && acl is
     {
-        Pattern: PatternType.Literal, Principal: Acl.UserPrefix + Acl.Wildcard, Operation: AclOperation.Write, Permission: AclPermission.Deny,
+        Pattern: PatternType.Literal, Principal: Acl.UserPrefix + Acl.Wildcard, Host: Acl.Wildcard, Operation: AclOperation.Write,
+        Permission: AclPermission.Deny,
     };
 
     // An ACL that is invalid here concerns an operation or a client that this server does not know.

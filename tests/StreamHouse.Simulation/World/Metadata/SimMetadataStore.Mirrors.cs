@@ -17,8 +17,8 @@ internal sealed partial class SimMetadataStore
 
     public Task CreateMirrorAsync(
         TopicDescription topic, IReadOnlyList<ReplicaSet>? replicas, StoredMirror mirror, TopicId? replaced, long producerIdBase,
-        CancellationToken ct) =>
-        CallAsync(nameof(CreateMirrorAsync), s => s.CreateMirrorAsync(topic, replicas, mirror, replaced, producerIdBase, ct), ct);
+        CancellationToken ct, IReadOnlyList<KeptOffsets>? kept = null) =>
+        CallAsync(nameof(CreateMirrorAsync), s => s.CreateMirrorAsync(topic, replicas, mirror, replaced, producerIdBase, ct, kept), ct);
 
     public Task<bool> TurnIntoMirrorAsync(StoredMirror mirror, Dictionary<int, long> finalOffsets, long producerIdBase, CancellationToken ct) =>
         CallAsync(nameof(TurnIntoMirrorAsync), s => s.TurnIntoMirrorAsync(mirror, finalOffsets, producerIdBase, ct), ct);

@@ -1,0 +1,143 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Mirrors;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Tests.Regions;
+
+public sealed class CopiedGroupTests : MirrorRig
+{
+    [Fact]
+    public async Task Mirror_that_holds_up_the_offsets_is_named_and_passed_once_its_source_is_deleted()
+    {
+        Source.Held = "output";
+        await CreateAsync("output");
+        await CreateAsync();
+        Source.Commits[("g", "t")] = 10;
+
+        await UntilProblemAsync("A transaction is open at the source since offset 10.", "output");
+        await UntilProblemAsync("Group offsets wait until the mirror 'output'");
+        (await OffsetAsync("g"), Rig.Read("streamhouse.mirror.group.offsets.age") >= 0).ShouldBe((null, true));
+        Source.Deleted = "output";
+
+        await UntilOffsetAsync("g", 10);
+        (await UntilAsync(m => m.Problem is null)).Warnings.ShouldHaveSingleItem().ShouldContain("have stopped: output.");
+    }
+
+    [Fact]
+    public async Task Forced_promotion_says_that_offsets_have_passed_a_paused_output()
+    {
+        await CreateAsync("output");
+        await CreateAsync();
+        await Mirrors.PauseAsync("output", Ct);
+        Source.Commits[("pipeline", "t")] = 5;
+        await UntilOffsetAsync("pipeline", 5);
+        (await UntilAsync(_ => true)).Warnings.ShouldBeEmpty();
+
+        Source.Held = "output";
+        await UntilAsync(m => m.Warnings.Count > 0);
+        await PromoteAsync(Promotion.Forced, "output");
+
+        (await PromoteAsync(Promotion.Forced)).Warnings.ShouldHaveSingleItem().ShouldContain("The groups are: pipeline.");
+    }
+
+    [Fact]
+    public async Task Group_that_the_source_deletes_loses_its_copy_and_a_local_one_stays()
+    {
+        (Source.Commits[("early", "t")], Source.Commits[("late", "t")]) = (8, 9);
+        await CreateAsync();
+        await CommitAsync("local", 5);
+        await UntilOffsetAsync("early", 8);
+        Source.Commits.TryRemove(("early", "t"), out _);
+        await UntilOffsetAsync("early", null);
+        await Mirrors.PauseAsync("t", Ct);
+        Source.Commits.Clear();
+
+        await PromoteAsync();
+
+        (await OffsetAsync("late"), await OffsetAsync("local")).ShouldBe((null, 5));
+    }
+
+    [Fact]
+    public async Task Promotion_names_the_topics_and_groups_that_do_not_follow()
+    {
+        (Source.Commits[("app", "t")], Source.Commits[("app", "second")]) = (1, 1);
+        (Source.Topics, Source.ShareGroups) = (["app-counts-changelog", "app-kept-changelog", "other-counts-changelog"], ["queue"]);
+        await CreateAsync("app-kept-changelog");
+        await CreateAsync();
+
+        (await PromoteAsync()).Warnings.Select(w => w.Split(": ")[1])
+            .ShouldBe(["app-counts-changelog of app, second of app.", "queue (a share group)."]);
+    }
+
+    [Theory]
+    [InlineData(15, 15, 20, MirrorState.Copying)]
+    [InlineData(15, 15, 15, MirrorState.Copying)]
+    [InlineData(14, 15, 20, MirrorState.Behind)]
+    [InlineData(15, 10, 20, MirrorState.Behind)]
+    public async Task Mirror_goes_on_after_deleted_records_if_all_groups_have_passed_them(long there, long here, int end, MirrorState state)
+    {
+        await CreateAsync();
+        await CommitAsync("local", here);
+        Source.Commits[("app", "t")] = there;
+
+        Show(15, end);
+
+        (await UntilAsync(m => m.State == MirrorState.Behind || (m.Partitions[0].Offset == end && Rig.Status(Topic).LogStartOffset == 15))).State
+            .ShouldBe(state);
+    }
+
+    [Theory]
+    [InlineData(12, 20, MirrorState.Behind, 12, 0)]
+    [InlineData(2, 5, MirrorState.Diverged, 2, 1)]
+    public async Task Reset_refuses_a_running_group_and_moves_no_offset_past_an_unread_record(
+        int start, int end, MirrorState state, long kept, int warnings)
+    {
+        await CreateAsync();
+        await CommitAsync("local", 8);
+        Show(start, end);
+        await UntilAsync(m => m.State == state);
+        string member = await JoinAsync();
+
+        (await Should.ThrowAsync<BrokerException>(ResetAsync)).Message.ShouldContain("These groups are active: running.");
+        await Rig.Broker.Groups.LeaveAsync("running", [new(member, null)], Ct);
+        await Eventually.TrueAsync(async () => (await Rig.Store.ListMembersAsync(Ct)).Count == 0);
+
+        ((await ResetAsync()).Mirror.Warnings.Count, await OffsetAsync("local")).ShouldBe((warnings, kept));
+
+        Task<MirrorRestart> ResetAsync() => Mirrors.ResetAsync("t", _ => Task.CompletedTask, Ct);
+    }
+
+    [Theory]
+    [InlineData(0, 2, false, 2)]
+    [InlineData(0, 1, true, 1)]
+    [InlineData(2, 2, true, 2)]
+    public async Task Failback_keeps_valid_offsets_and_the_records_of_a_paused_cleanup(int start, int promoted, bool hasBranch, long kept)
+    {
+        await Rig.Broker.TopicAdmin.CreateAsync("t", 1, Durability.Object, TopicConfig.Default.With(TopicConfig.CleanupPausedName, "true"), Ct);
+        await Rig.AppendAsync(Topic, "a", "b");
+        await CommitAsync("local", 2);
+        await CommitAsync("moved", 1);
+        Set((TopicConfig.SealedName, "false"), (LinkFacts.MirrorOf, $"{Topic.Id}"), (LinkFacts.PromotedOffsets, $"0:{promoted}:-1"));
+        Show(start, 4);
+        Source.Commits[("moved", "t")] = 3;
+
+        MirrorRestart back = await Mirrors.FailBackAsync(new MirrorRequest("east") { Topic = "t" }, _ => Task.CompletedTask, Ct);
+
+        await UntilOffsetAsync("moved", 3);
+        (back.Branch is not null, await OffsetAsync("local")).ShouldBe((hasBranch, kept));
+    }
+
+    private async Task<string> JoinAsync()
+    {
+        JoinResult joined = await Rig.Broker.Groups.JoinAsync(
+            new JoinRequest
+            {
+                Group = "running", SessionTimeout = TimeSpan.FromMinutes(5), RebalanceTimeout = TimeSpan.FromMinutes(5),
+                ProtocolType = ConsumerProtocol.ProtocolType, Protocols = [new GroupProtocol("range", ConsumerProtocol.WriteSubscription(["t"]))],
+            },
+            Ct);
+        await Rig.Broker.Groups.SyncAsync(new SyncRequest { Group = "running", Member = new(joined.MemberId, joined.Generation) }, Ct);
+        return joined.MemberId;
+    }
+}
