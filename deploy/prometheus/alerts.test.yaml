@@ -505,6 +505,20 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'streamhouse_mirror_group_offsets_age_seconds{job="j",instance="a",topic="bad",link="east"}', values: 5x4 360+60x35 }
+      - { series: 'streamhouse_mirror_group_offsets_age_seconds{job="j",instance="a",topic="good",link="east"}', values: 5x40 }
+    alert_rule_test:
+      - { alertname: StreamHouseMirrorOffsetsOld, eval_time: 9m, exp_alerts: [] }
+      - alertname: StreamHouseMirrorOffsetsOld
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: j, topic: bad, link: east }
+            exp_annotations:
+              summary: The group offsets of the mirror bad are more than five minutes old.
+              runbook: docs/operate/monitoring.md#streamhousemirroroffsetsold
+
+  - interval: 1m
+    input_series:
       - { series: 'streamhouse_mirror_stray_offsets{job="j",instance="a",topic="bad",link="east"}', values: 0x4 7x35 }
       - { series: 'streamhouse_mirror_stray_offsets{job="j",instance="a",topic="good",link="east"}', values: 0x40 }
     alert_rule_test:

@@ -269,6 +269,14 @@ groups:
           summary: "The mirror {{ $labels.topic }} has stopped in the state {{ $labels.state }}."
           runbook: docs/operate/monitoring.md#streamhousemirrorstopped
 
+      - alert: StreamHouseMirrorOffsetsOld
+        expr: max by (job, topic, link) (streamhouse_mirror_group_offsets_age_seconds) > 300
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The group offsets of the mirror {{ $labels.topic }} are more than five minutes old."
+          runbook: docs/operate/monitoring.md#streamhousemirroroffsetsold
+
       - alert: StreamHouseStrayOffsets
         expr: max by (job, topic, link) (streamhouse_mirror_stray_offsets) > 0
         for: 1m
