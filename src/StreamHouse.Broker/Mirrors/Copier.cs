@@ -177,6 +177,7 @@ internal sealed class Copier(
 
     private async Task<bool> StoreEpochAsync(int epoch, long fromOffset, int? last, CancellationToken ct)
     {
+        Invariant.Check(!(epoch <= last), "The stored epochs of a source only grow.", services.Loops.Latch);
         if (!await services.Metadata.StoreSourceEpochAsync(Writer.Holder, Report.Lease, epoch, fromOffset, ct))
         {
             return false;

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using StreamHouse.Broker.Links;
 using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Mirrors;
@@ -34,6 +35,7 @@ internal sealed class CopyPlan
     /// <param name="end">The end of the mirror. It is below the position only before the first record.</param>
     public CopyPlan(RemoteBatches fetched, long position, long end)
     {
+        Invariant.Check(end <= position, "A mirror fetches from its end, or from above it.");
         _unbegun = new Queue<RemoteAbort>(fetched.Aborted.OrderBy(static a => a.FirstOffset));
         (_next, _covered) = (position, end);
         BufferSlice bytes = fetched.Batches ?? default;
@@ -83,6 +85,7 @@ internal sealed class CopyPlan
         {
             return null;
         }
+        Invariant.Check(_covered <= _next, "A plan covers only offsets that it has passed.");
         LacksRecords |= batch.BaseOffset > _next || batch.RecordCount < batch.OffsetCount;
         (_next, _last) = (batch.NextOffset, new CopyStep(batch.LastOffset, Math.Max(-1, batch.PartitionLeaderEpoch), null, batch.MaxTimestamp));
         if (batch.RecordCount > 0 && !isAborted)

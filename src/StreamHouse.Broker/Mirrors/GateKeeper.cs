@@ -65,6 +65,7 @@ internal sealed class GateKeeper(LinkServices services, Uploaders uploads, Copie
 
     private async Task StoreAsync(PartitionWriter writer, GateChange attempt, CancellationToken ct)
     {
+        Invariant.Check(attempt.Lease.Partition == writer.Partition && attempt.Turn > 0, "A gate is stored in a turn of its own writer.");
         if (await services.Metadata.SettleGateAsync(attempt, ct) is not { } gate)
         {
             writer.Close(BrokerErrorCode.Fenced, "The lease of this partition is lost. Retry with its new leader.");

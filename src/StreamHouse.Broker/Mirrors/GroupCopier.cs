@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Following;
 using StreamHouse.Broker.Links;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
@@ -81,6 +82,7 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
     /// <returns>Also whether the snapshot is useless, because that mirror no longer runs.</returns>
     public async Task<(string Topic, bool IsUseless)?> FindLaggardAsync(OffsetSnapshot snapshot, CancellationToken ct)
     {
+        Invariant.Check(snapshot.Offsets.Count == 0 || snapshot.Ends.Count > 0, "Offsets are copied only with the ends that they wait for.");
         List<TopicPartition> wanted = [.. snapshot.Ends.Where(end => end.Value > 0).Select(end => end.Key)];
         Dictionary<TopicPartition, long> reached =
             (await partitions.ReadAsync(wanted.FindAll(services.Catalog.Contains), ct)).ToDictionary(p => p.Partition, p => p.HighWatermark);
@@ -130,7 +132,7 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
         .. mirrors.Join(await views.DescribeAsync(mirrors, ct), m => services.Catalog.Find(m.Topic)?.Name, s => s.Topic, (m, s) => (m, s)),
     ];
 
-    // A mirror that does not run knows only an old end of its source.
+    // A mirror that does not run knows only an old end of its source. The last end of a deleted source stays unknown.
     private async Task<List<string>> ListLackingAsync(List<(StoredMirror Mirror, MirrorStatus Status)> passed, CancellationToken ct)
     {
         ILookup<TopicId, KeyValuePair<TopicPartition, long>>? ends = null;
@@ -146,7 +148,7 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
         return passed.FindAll(m => m.Mirror.Phase == MirrorPhase.Promoted ? m.Status.StrayOffsets > 0 : Lacks(m.Mirror, m.Status))
             .ConvertAll(m => m.Status.Topic);
 
-        bool Lacks(StoredMirror mirror, MirrorStatus status) => ends is null || status.LagOffsets > 0 || Follower.IsStop(status.State)
+        bool Lacks(StoredMirror mirror, MirrorStatus status) => ends?.Contains(mirror.Topic) != true || Follower.IsStop(status.State)
             || ends[mirror.Topic].Any(end => end.Value > (status.Partitions.ElementAtOrDefault(end.Key.Partition)?.Offset ?? 0));
     }
 

@@ -4,6 +4,7 @@ using StreamHouse.Broker.Links;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Recovery;
@@ -141,6 +142,7 @@ internal sealed class MirrorRestarts(
     private async Task<bool> EndsAtPromotionAsync(
         TopicDescription topic, Dictionary<int, long> final, Dictionary<long, long[]> promoted, CancellationToken ct)
     {
+        Invariant.Check(final.Count > 0, "A failback compares the final offsets of a sealed topic.", services.Loops.Latch);
         foreach ((int partition, long end) in final)
         {
             if (promoted.GetValueOrDefault(partition) is not [_, long offset, long epoch] || offset != end || (epoch >= 0 && epoch

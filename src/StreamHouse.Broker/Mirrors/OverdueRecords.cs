@@ -3,6 +3,7 @@ using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Lifecycle;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 
@@ -64,6 +65,7 @@ internal sealed class OverdueRecords(LinkServices services, IPartitions partitio
                 expired.Add((log, Math.Max(await FindOldAsync(log, config, ct), await FindExcessAsync(log, config, ct))));
             }
         }
+        Invariant.Check(expired.TrueForAll(p => p.End >= p.Log.LogStartOffset), "Retention moves no log start back.", services.Loops.Latch);
         if (expired.Sum(p => p.End - p.Log.LogStartOffset) is not (> 0 and var overdue))
         {
             return (0, 0, []);

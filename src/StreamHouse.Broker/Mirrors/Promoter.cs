@@ -82,6 +82,7 @@ internal sealed class Promoter(
 
     private async Task<string?> FindObstacleAsync(StoredMirror mirror, CancellationToken ct)
     {
+        Invariant.Check(mirror.Phase == MirrorPhase.Sealing, "Only a planned promotion waits for its source.");
         MirrorSource source = await MirrorSource.ReadAsync(remote, mirror.Source, ct);
         if (HistoryCheck.Compare(mirror, source.ClusterId, source.Topic.Id, out _) is { } other)
         {

@@ -4,6 +4,7 @@ using StreamHouse.Broker.Links;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Mirrors;
@@ -81,6 +82,7 @@ internal sealed class SourceSync(
         }
 
         // A warning is stored before the offsets that it is about, and removed after those that end it.
+        Invariant.Check(snapshot.Offsets.TrueForAll(o => o.Offset <= snapshot.Ends[o.Partition]), "No copied offset exceeds its source's end.");
         await WarnAsync(snapshot.Warnings.Where(w => w.Value is not null), ct);
         await (snapshot.Offsets.Count > 0 ? services.Metadata.CopyOffsetsAsync(snapshot.Offsets, ct) : Task.CompletedTask);
         await WarnAsync(snapshot.Warnings.Where(w => w.Value is null), ct);
