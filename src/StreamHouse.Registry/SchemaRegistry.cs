@@ -49,6 +49,8 @@ internal sealed class SchemaRegistry : IAsyncDisposable
             "Versions in the schema registry, with soft-deleted ones.");
         meter.CreateObservableGauge(
             "streamhouse.registry.size", () => Keeper.Current.Bytes, "By", "Size of the schema registry, as Registry:BytesMax counts it.");
+        meter.CreateObservableGauge(
+            "streamhouse.registry.missing_versions", () => Links.MissingVersions, null, "Versions of the links' sources that could not be copied.");
     }
 
     public CatalogKeeper Keeper { get; }

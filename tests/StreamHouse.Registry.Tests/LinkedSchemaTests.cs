@@ -35,18 +35,20 @@ public sealed class LinkedSchemaTests
     }
 
     [Fact]
-    public async Task A_schema_whose_id_is_taken_is_missing_until_the_id_is_free()
+    public async Task A_promotion_waits_for_a_schema_whose_id_is_taken()
     {
         await using Rig east = await Rig.StartAsync();
         await using Rig west = await FollowAsync(east, Often);
         await west.Client.Schemas.ImportAsync(new("own", 1, 1, new(SchemaType.Avro, Refund)));
         await east.Rest.RegisterAsync("orders-value", Order);
 
-        (await CatchUpAsync(west)).ShouldNotBeNull().ShouldContain("id 1 belongs to another");
+        await west.Client.Mirrors.PromoteAsync("orders");
 
+        await Eventually.TrueAsync(async () => (await west.Client.Mirrors.GetAsync("orders")).Problem?.Contains("id 1 belongs to another") == true);
+        (await east.ProduceAsync("orders", (null, [1]))).ShouldBeNull("The source is not sealed for a promotion that cannot end.");
         await west.Rest.TextAsync("DELETE /subjects/own");
         await west.Rest.TextAsync("DELETE /subjects/own?permanent=true");
-        (await CatchUpAsync(west)).ShouldBeNull();
+        await west.Client.Mirrors.WaitForPromotionAsync("orders").WaitAsync(Eventually.Limit);
         (await west.Rest.TextAsync("GET /schemas/ids/1/schema")).ShouldBe(Order);
     }
 

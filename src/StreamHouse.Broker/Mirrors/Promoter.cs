@@ -92,9 +92,10 @@ internal sealed class Promoter(
         await topics.FollowConfigAsync(mirror.Topic, source.Settings, ct);
 
         // The source's producers would stop for a promotion that cannot end.
-        if (source.CanSeal && !source.IsSealed && await CompareStartsAsync(mirror, source, ct) is { } shorter)
+        if (source.CanSeal && !source.IsSealed
+            && (await CompareStartsAsync(mirror, source, ct) ?? await CopySchemasAsync(mirror, ct)) is { } lack)
         {
-            return shorter;
+            return lack;
         }
         (IReadOnlyList<long>? ends, string? obstacle) =
             source.CanSeal ? await SealAsync(mirror, source, ct) : await AwaitStandstillAsync(mirror, source, ct);
@@ -110,8 +111,12 @@ internal sealed class Promoter(
             : lacking.Count > 0 ? $"The mirror lacks the last records of {Name(lacking)}. {ReportViews.ProblemOf(status.Partitions)}".TrimEnd()
             : status.Partitions.Any(p => p.State != MirrorState.Copying)
                 ? $"The mirror has not compared its history with the source yet. {ReportViews.ProblemOf(status.Partitions)}".TrimEnd()
-            : await CompareStartsAsync(mirror, source, ct) ?? await TakeOverAsync(mirror, source, ct);
+            : await CompareStartsAsync(mirror, source, ct) ?? await CopySchemasAsync(mirror, ct) ?? await TakeOverAsync(mirror, source, ct);
     }
+
+    // A schema is registered before its records are written. So a copy that follows the last record is complete.
+    private async Task<string?> CopySchemasAsync(StoredMirror mirror, CancellationToken ct) =>
+        services.Ports.LinkedSchemas is { } schemas ? await schemas.CatchUpAsync(mirror.Link, mirror.Source, mirror.Topic, ct) : null;
 
     // Retention or a trim may have run here before a failback. That is a warning, unless the source protects its records.
     private async Task<string?> CompareStartsAsync(StoredMirror mirror, MirrorSource source, CancellationToken ct)

@@ -180,6 +180,7 @@ internal sealed class SourceSync(
             await topics.FollowConfigAsync(mirror.Topic, settings, ct);
         }
         string? problem = mirror.Groups.Length > 0 ? _unread.GetValueOrDefault(mirror.Topic) ?? _groupProblem ?? ExplainWait(mirror) : null;
+        problem ??= services.Ports.LinkedSchemas?.FindProblem(link, mirror.Source) is { } lack ? Follower.Shorten(lack) : null;
         return row => row with { SyncProblem = problem };
     }
 
