@@ -170,7 +170,7 @@ internal sealed record DeliberateBreak(string Name, string Rule, string Scenario
         Engine(EngineBreak.OffsetsAheadOfOutput, "stores group offsets before the other mirrors have caught up", "planned failover", 1, 30),
         Engine(EngineBreak.OverwriteLocalCommit, "replaces a local commit by a copied one", "planned failover", 1, 30),
         Engine(EngineBreak.SharedProducerIds, "gives out the producer ids of the source", "planned failover", 1, 30),
-        Engine(EngineBreak.PromoteBeforeSeal, "takes the ends of a sealed source for final", "slow source", 2, 30),
+        Engine(EngineBreak.PromoteBeforeSeal, "takes the ends of a sealed source for final", "slow source", 14, 30),
         Engine(EngineBreak.CopyAfterPromotion, "goes on copying after a promotion", "forced failover", 3, 30),
         Engine(EngineBreak.FailBackByTruncation, "makes a topic with stray records a mirror in place, without a branch", "forced failover", 1, 30),
         Engine(EngineBreak.KeepStaleCommits, "keeps the group offsets from before a promotion after the failback", "planned failover", 1, 30),
