@@ -19,17 +19,22 @@ internal sealed class SqliteMetadataFile : IMetadataFile
     private readonly TimeProvider _clock;
     private readonly SemaphoreSlim _places;
     private readonly ConcurrentStack<SqlSession> _readers = [];
+    private readonly TaskCompletionSource<Exception> _damaged = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly bool _seals;
     private bool _isClosed;
 
     public SqliteMetadataFile(SqliteOptions options, TimeProvider clock)
     {
         (_options, _clock, _places) = (options, clock, new(options.Readers));
         Array.ForEach(Directory.GetFiles(Path.GetDirectoryName(options.Path)!, $"{Path.GetFileName(options.Path)}{ImageInfix}*"), File.Delete);
-        Writer = SqliteConnections.OpenWriter(options, clock);
+        Writer = SealedFile.OpenWriter(options, clock, NoteDamage);
+        _seals = SealedFile.HasTrailers(Writer.Connection);
         Writer.ExecuteOnce("PRAGMA synchronous = NORMAL");
     }
 
     public SqlSession Writer { get; }
+
+    public Task<Exception> Damaged => _damaged.Task;
 
     /// <summary>Whether a file has the metadata of a voter. It leaves the file as it is.</summary>
     public static bool IsReplica(string path)
@@ -65,7 +70,7 @@ internal sealed class SqliteMetadataFile : IMetadataFile
         {
             reader = _isClosed ? throw new MetadataUnavailableException("The metadata file is closed.")
                 : _readers.TryPop(out SqlSession? idle) ? idle
-                : SqliteConnections.OpenReader(_options, _clock);
+                : SqliteConnections.OpenReader(_options, _clock, NoteDamage);
             return new SqlTransactions(reader).Read(work);
         }
         finally
@@ -84,14 +89,11 @@ internal sealed class SqliteMetadataFile : IMetadataFile
 
     public void Install(IMetadataImage image) => Durably(() =>
     {
-        using SqliteConnection source = ((FileImage)image).Connect();
-        using SqliteCommand check = source.CreateCommand();
-        check.CommandText = "PRAGMA quick_check(1)";
-        if (check.ExecuteScalar() is var verdict and not "ok")
+        // The copy from an older program has no room for checksums.
+        if (!TryInstall((FileImage)image) && !TryInstall((FileImage)image))
         {
-            throw new IOException($"The other node's metadata file is damaged: {verdict}. Replace that node.");
+            throw new IOException("The pages of the other node's metadata file cannot take checksums.");
         }
-        source.BackupDatabase((SqliteConnection)Writer.Connection);
     });
 
     public async ValueTask DisposeAsync()
@@ -109,6 +111,34 @@ internal sealed class SqliteMetadataFile : IMetadataFile
         Writer.Dispose();
     }
 
+    private void NoteDamage(Exception damage) => _damaged.TrySetResult(damage);
+
+    // Returns false if it had to rewrite the image instead.
+    private bool TryInstall(FileImage image)
+    {
+        using SqliteConnection source = image.Connect();
+        using SqliteCommand check = source.CreateCommand();
+        check.CommandText = "PRAGMA quick_check(1)";
+        try
+        {
+            if (check.ExecuteScalar() is var verdict and not "ok")
+            {
+                throw new IOException($"The other node's metadata file is damaged: {verdict}. Replace that node.");
+            }
+        }
+        catch (DbException e)
+        {
+            throw new IOException($"The other node's metadata file cannot be read: {e.Message}", e);
+        }
+        if (_seals && !SealedFile.HasTrailers(source))
+        {
+            SealedFile.Rewrite(source);
+            return false;
+        }
+        source.BackupDatabase((SqliteConnection)Writer.Connection);
+        return true;
+    }
+
     private FileImage NewImage() => new($"{_options.Path}{ImageInfix}{Guid.NewGuid():N}");
 
     private IMetadataImage Copy()
@@ -119,6 +149,9 @@ internal sealed class SqliteMetadataFile : IMetadataFile
             using SqlSession source = SqliteConnections.OpenReader(_options, _clock);
             using SqliteConnection target = image.Connect();
             ((SqliteConnection)source.Connection).BackupDatabase(target);
+
+            // This empties the checksums. An older program would change the pages and leave them as they are.
+            SealedFile.Rewrite(target);
             return image;
         }
         catch (Exception e)

@@ -154,6 +154,7 @@ internal sealed class MetadataReplica : IAsyncDisposable
         FollowRoster();
         _tasks.Repeat("leadership", _changed, FollowLeadershipAsync);
         _tasks.Run("Raft host", _ => WatchHostAsync());
+        _tasks.Run("watch of the metadata file", WatchFileAsync);
     }
 
     private async Task<PooledBytes> OpenImageAsync(ImageRequest request) => Replies.Of(await _images.OpenAsync(request));
@@ -212,6 +213,15 @@ internal sealed class MetadataReplica : IAsyncDisposable
             {
                 // The host has failed and dropped its peers. The watch reports why.
             }
+        }
+    }
+
+    // Only the caller of a read would learn of the damage, and this node would keep leading.
+    private async Task WatchFileAsync(CancellationToken ct)
+    {
+        if (Tables.File.Damaged is { } damaged)
+        {
+            _book.Condemn((await damaged.UntilAsync(ct)).Message, _book.DamageAdvice);
         }
     }
 

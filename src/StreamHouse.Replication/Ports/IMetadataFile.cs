@@ -8,6 +8,9 @@ internal interface IMetadataFile : IAsyncDisposable
     /// <summary>The only connection that writes. For one thread at a time.</summary>
     SqlSession Writer { get; }
 
+    /// <summary>Completes with the error when a read or a write has met a damaged page. Null if the file cannot tell.</summary>
+    Task<Exception>? Damaged => null;
+
     /// <summary>Runs a transaction on <see cref="Writer"/>, and makes it durable together with all earlier ones.</summary>
     void WriteDurably(Action<SqlSession> work);
 

@@ -32,6 +32,10 @@ internal sealed record TlsFiles(string Certificate, string Key, string Authority
             source);
     }
 
+    /// <summary>Prepares a certificate for TLS whose key exists only in memory. Windows cannot use such a key until it is imported.</summary>
+    public static SslStreamCertificateContext CreateContext(X509Certificate2 own, X509Certificate2Collection? chain) => SslStreamCertificateContext.Create(
+        OperatingSystem.IsWindows() ? X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null) : own, chain, offline: true);
+
     private static string ReadText(string path)
     {
         try
@@ -69,11 +73,7 @@ internal sealed record TlsFiles(string Certificate, string Key, string Authority
         X509Certificate2Collection chain = ParseCertificates(Certificate, certificate);
         try
         {
-            var own = X509Certificate2.CreateFromPem(certificate, key);
-
-            // TLS on Windows cannot use a key that exists only in memory.
-            own = OperatingSystem.IsWindows() ? X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null) : own;
-            return SslStreamCertificateContext.Create(own, chain, offline: true);
+            return CreateContext(X509Certificate2.CreateFromPem(certificate, key), chain);
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException or NotSupportedException)
         {

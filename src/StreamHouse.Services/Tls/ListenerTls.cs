@@ -154,13 +154,13 @@ internal sealed class ListenerTls
     private static bool IsSame(X509Certificate? shown, SslStreamCertificateContext known) =>
         shown is not null && shown.GetRawCertData().AsSpan().SequenceEqual(known.TargetCertificate.RawDataMemory.Span);
 
-    // Its key never leaves the memory of this process.
+    // Only this process has its key.
     private static SslStreamCertificateContext CreateCertificateOfProcess()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         X509Certificate2 certificate = new CertificateRequest("CN=StreamHouse console", key, HashAlgorithmName.SHA256)
             .CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddYears(200));
-        return SslStreamCertificateContext.Create(certificate, additionalCertificates: null, offline: true);
+        return TlsFiles.CreateContext(certificate, chain: null);
     }
 
     private static bool Accepts(X509Chain? chain, SslPolicyErrors errors, Action<string> onRefused)

@@ -1,8 +1,8 @@
-using Microsoft.Data.Sqlite;
 using StreamHouse.Client;
 using StreamHouse.Hosting;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Services.Starting;
+using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.Metadata.Sqlite;
 using StreamHouse.Tests.Sites;
 
@@ -294,13 +294,8 @@ public sealed class DamageTests(KilledServer killed) : FolderTest, IClassFixture
 
     private void SetVersion(string sql)
     {
-        // Initialize before this process opens any database. Otherwise two SQLite libraries would be loaded.
-        SqliteNative.EnsureInitialized();
-        using SqliteConnection connection = new($"Data Source={Path.Combine(Folder, "metadata.db")};Pooling=False");
-        connection.Open();
-        using SqliteCommand command = connection.CreateCommand();
-        command.CommandText = sql;
-        command.ExecuteNonQuery();
+        using SqlSession file = SqliteConnections.OpenWriter(new() { Path = Path.Combine(Folder, "metadata.db") }, TimeProvider.System);
+        file.Execute(sql);
     }
 
     private Dictionary<string, byte[]> ReadMetadata() => Directory.GetFiles(Folder, "metadata.db*").ToDictionary(f => f, File.ReadAllBytes);

@@ -1,6 +1,7 @@
-using Microsoft.Data.Sqlite;
 using StreamHouse.IntegrationTests.Deploying;
 using StreamHouse.IntegrationTests.Recovery;
+using StreamHouse.Storage.Metadata;
+using StreamHouse.Storage.Metadata.Sqlite;
 
 namespace StreamHouse.IntegrationTests.Monitoring;
 
@@ -31,11 +32,11 @@ public sealed class RecoveryAlertTests
         string folder = Path.GetDirectoryName(rig.ListCheckpointFiles()[0])!;
         Directory.Move(folder, rig.PathOf("away"));
         await File.WriteAllTextAsync(folder, "");
-        await ChangeAsync(rig, "backup_at = 1");
+        Change(rig, "backup_at = 1");
         await rig.RunAsync("checkpoint create", 1, "The checkpoint has failed");
         await prometheus.UntilFiresAsync("BackupOld");
         await prometheus.UntilFiresAsync("CheckpointOverdue");
-        await ChangeAsync(rig, "due_since = 1, attempts = 10");
+        Change(rig, "due_since = 1, attempts = 10");
         await prometheus.UntilFiresAsync("CheckpointsDropped");
 
         File.Delete(folder);
@@ -43,11 +44,9 @@ public sealed class RecoveryAlertTests
         await prometheus.UntilAsync("absent(ALERTS{alertname=~'.*(Checkpoint|Backup).*'})");
     }
 
-    private static async Task ChangeAsync(RecoveryRig rig, string assignments)
+    private static void Change(RecoveryRig rig, string assignments)
     {
-        await using SqliteConnection file = new($"Data Source={rig.PathOf("a", "metadata.db")};Pooling=False");
-        await file.OpenAsync();
-        await using SqliteCommand change = new($"UPDATE recovery SET {assignments}", file);
-        await change.ExecuteNonQueryAsync();
+        using SqlSession file = SqliteConnections.OpenWriter(new() { Path = rig.PathOf("a", "metadata.db") }, TimeProvider.System);
+        file.Execute($"UPDATE recovery SET {assignments}");
     }
 }

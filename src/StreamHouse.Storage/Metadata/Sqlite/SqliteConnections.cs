@@ -32,11 +32,34 @@ internal static class SqliteConnections
     }
 
     /// <summary>Opens a write connection. It uses a write-ahead log, which is synced before a commit returns.</summary>
-    public static SqlSession OpenWriter(SqliteOptions options, TimeProvider clock)
+    /// <remarks>It seals the pages that it writes, if the file has room for that. A new file has.</remarks>
+    public static SqlSession OpenWriter(SqliteOptions options, TimeProvider clock, Action<Exception>? damaged = null)
     {
-        SqlSession session = Open(options, clock, SqliteOpenMode.ReadWriteCreate);
+        SqlSession plain = OpenWriter(options, clock, ChecksumVfs.Checking, damaged);
+        if (!SealedFile.HasTrailers(plain.Connection))
+        {
+            return plain;
+        }
+
+        // If it closed first, it would move the write-ahead log into the database.
+        using (plain)
+        {
+            return OpenWriter(options, clock, ChecksumVfs.Sealing, damaged);
+        }
+    }
+
+    /// <summary>Opens a write connection that replaces all pages by those of another database. The server's start seals them.</summary>
+    public static SqlSession OpenForReplacement(SqliteOptions options, TimeProvider clock) => OpenWriter(options, clock, vfs: null, damaged: null);
+
+    private static SqlSession OpenWriter(SqliteOptions options, TimeProvider clock, string? vfs, Action<Exception>? damaged)
+    {
+        SqlSession session = Open(options, clock, SqliteOpenMode.ReadWriteCreate, vfs, damaged);
         return Configured(session, () =>
         {
+            if (session.Scalar("PRAGMA page_count") == 0)
+            {
+                SealedFile.ReserveTrailers(session.Connection);
+            }
             Require(session, "PRAGMA journal_mode = WAL", "wal");
 
             // The credentials of a removed user must not stay in a free page.
@@ -52,9 +75,9 @@ internal static class SqliteConnections
     }
 
     /// <summary>Opens a read-only connection.</summary>
-    public static SqlSession OpenReader(SqliteOptions options, TimeProvider clock)
+    public static SqlSession OpenReader(SqliteOptions options, TimeProvider clock, Action<Exception>? damaged = null)
     {
-        SqlSession session = Open(options, clock, SqliteOpenMode.ReadWrite);
+        SqlSession session = Open(options, clock, SqliteOpenMode.ReadWrite, ChecksumVfs.Checking, damaged);
         return Configured(session, () => session.ExecuteOnce("PRAGMA query_only = ON"));
     }
 
@@ -63,16 +86,17 @@ internal static class SqliteConnections
     /// database when it closes. If it may not, it leaves an empty log behind. So the mode depends on whether there is a log.
     /// </summary>
     public static SqlSession OpenUntouched(SqliteOptions options, TimeProvider clock) =>
-        File.Exists($"{options.Path}-wal") ? Open(options, clock, SqliteOpenMode.ReadOnly) : OpenReader(options, clock);
+        File.Exists($"{options.Path}-wal") ? Open(options, clock, SqliteOpenMode.ReadOnly, ChecksumVfs.Checking, damaged: null) : OpenReader(options, clock);
 
-    private static SqlSession Open(SqliteOptions options, TimeProvider clock, SqliteOpenMode mode)
+    private static SqlSession Open(SqliteOptions options, TimeProvider clock, SqliteOpenMode mode, string? vfs, Action<Exception>? damaged)
     {
         SqliteNative.EnsureInitialized();
-        SqliteDialect dialect = new(options.Path, clock);
+        SqliteDialect dialect = new(options.Path, clock) { Damaged = damaged };
         SqliteConnection connection = new(new SqliteConnectionStringBuilder
         {
             DataSource = options.Path,
             Mode = mode,
+            Vfs = vfs,
             Pooling = false,
             DefaultTimeout = Math.Max(1, (int)Math.Ceiling(options.BusyTimeout.TotalSeconds)),
         }.ToString());

@@ -25,6 +25,9 @@ internal sealed class SqliteDialect(string source, TimeProvider clock) : SqlDial
 
     public override string Source { get; } = source;
 
+    /// <summary>Learns that the file is damaged.</summary>
+    public Action<Exception>? Damaged { get; init; }
+
     public override string Now => NowParameter;
 
     public override string UuidType => "text";
@@ -37,6 +40,10 @@ internal sealed class SqliteDialect(string source, TimeProvider clock) : SqlDial
     public override string BeginWrite => "BEGIN IMMEDIATE";
 
     public override string BeginRead => "BEGIN DEFERRED";
+
+    /// <summary>The error for a damaged file.</summary>
+    public static BrokerException Damage(string source, string finding, Exception? cause) => new(
+        BrokerErrorCode.DataDamaged, $"The metadata file {source} is damaged, or another program has changed it. {finding.TrimEnd('.')}.", cause);
 
     public override string RowsOf(string parameter, params ReadOnlySpan<(string Name, string Type)> columns)
     {
@@ -98,10 +105,16 @@ internal sealed class SqliteDialect(string source, TimeProvider clock) : SqlDial
             return new MetadataUnavailableException($"The metadata file {Source} could not be used: {error.Message}", error);
         }
         string code = string.Create(CultureInfo.InvariantCulture, $"SQLite error {sqlite.SqliteExtendedErrorCode}: {sqlite.Message}");
+        if (sqlite is { SqliteErrorCode: Corrupt } or { SqliteExtendedErrorCode: ChecksumVfs.WrongChecksum })
+        {
+            BrokerException damage = Damage(Source, sqlite.SqliteErrorCode == Corrupt ? code : "A page has a wrong checksum", error);
+            Damaged?.Invoke(damage);
+            return damage;
+        }
         return sqlite.SqliteErrorCode switch
         {
             Full => new BrokerException(BrokerErrorCode.NoSpace, $"No space left for the metadata file {Source}; nothing was changed. {code}", error),
-            Corrupt or NotADatabase => new BrokerException(
+            NotADatabase => new BrokerException(
                 BrokerErrorCode.DataDamaged, $"The metadata file {Source} is damaged or not a SQLite database. Restore it from a backup. {code}",
                 error),
             CannotOpen or ReadOnly => new BrokerException(

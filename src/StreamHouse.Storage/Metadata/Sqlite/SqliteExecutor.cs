@@ -10,13 +10,15 @@ namespace StreamHouse.Storage.Metadata.Sqlite;
 /// </summary>
 internal sealed class SqliteExecutor : ISqlExecutor
 {
+    private const string DamageAdvice = "Move it away and run 'streamctl cluster rebuild', or restore it from a backup.";
+
     private readonly Channel<SqlWork> _writes;
     private readonly Channel<SqlWork> _reads;
     private readonly SqlThread _writer;
     private readonly List<SqlThread> _readers = [];
     private readonly DiskReserve _reserve;
 
-    private SqliteExecutor(SqliteOptions options, DiskReserve reserve, SqlSession writer, IReadOnlyList<SqlSession> readers)
+    private SqliteExecutor(SqliteOptions options, DiskReserve reserve, SqlSession writer, IReadOnlyList<SqlSession> readers, Task<Exception> damaged)
     {
         _reserve = reserve;
         // The only continuation of a reader wakes its thread. That needs no pool thread in between.
@@ -27,7 +29,7 @@ internal sealed class SqliteExecutor : ISqlExecutor
         {
             TakeLate = count => count < options.CommitBatchMax && _writes.Reader.TryRead(out SqlWork? late) && late.TryStart() ? late : null,
         };
-        Failed = batches.Failed;
+        Failed = Task.WhenAny(batches.Failed, damaged).Unwrap();
         foreach (SqlSession reader in readers)
         {
             SqlTransactions transactions = new(reader);
@@ -52,21 +54,32 @@ internal sealed class SqliteExecutor : ISqlExecutor
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Readers, 64);
         List<SqlSession> open = [];
         DiskReserve reserve = new(platform.Files(), options.Path + "-reserve");
+        TaskCompletionSource<Exception> damaged = new(TaskCreationOptions.RunContinuationsAsynchronously);
         reserve.Release();
         try
         {
-            open.Add(SqliteConnections.OpenWriter(options, clock));
+            open.Add(SealedFile.OpenWriter(options, clock, NoteDamage));
             for (int i = 0; i < options.Readers; i++)
             {
-                open.Add(SqliteConnections.OpenReader(options, clock));
+                open.Add(OpenReader());
             }
-            return new SqliteExecutor(options, reserve, open[0], open[1..]) { OpenReader = () => SqliteConnections.OpenReader(options, clock) };
+            return new SqliteExecutor(options, reserve, open[0], open[1..], damaged.Task) { OpenReader = OpenReader };
         }
-        catch
+        catch (Exception e)
         {
             open.ForEach(session => session.Dispose());
+            if (e is BrokerException { Code: BrokerErrorCode.DataDamaged })
+            {
+                throw Advise(e);
+            }
             throw;
         }
+
+        SqlSession OpenReader() => SqliteConnections.OpenReader(options, clock, NoteDamage);
+
+        void NoteDamage(Exception damage) => damaged.TrySetResult(Advise(damage));
+
+        static BrokerException Advise(Exception damage) => new(BrokerErrorCode.DataDamaged, $"{damage.Message} {DamageAdvice}", damage);
     }
 
     public Task<T> WriteAsync<T>(Func<SqlSession, T> work, CancellationToken ct) => EnqueueAsync(_writes.Writer, work, ct);

@@ -23,8 +23,13 @@ internal static class SqliteNative
     private const int MemoryStatistics = 9;
 
     private static readonly Lazy<bool> Initialized = new(Initialize);
+    private static readonly Lazy<IntPtr> Library = new(FindLibrary);
 
     public static void EnsureInitialized() => _ = Initialized.Value;
+
+    /// <summary>Finds a function that the driver does not offer. Zero if the host uses another library than ours.</summary>
+    public static IntPtr FindExport(string name) =>
+        Library.Value != IntPtr.Zero && NativeLibrary.TryGetExport(Library.Value, name, out IntPtr function) ? function : IntPtr.Zero;
 
     /// <summary>Refuses a library that cannot run our statements. Its own errors would only say that their syntax is wrong.</summary>
     /// <param name="version">The number of <c>sqlite3_libversion_number</c>.</param>
@@ -38,6 +43,18 @@ internal static class SqliteNative
                 $"The system's SQLite is {version / 1_000_000}.{version / 1000 % 1000}, but StreamHouse needs 3.35 or later. "
                 + $"Put libe_sqlite3.so beside the program; it needs glibc 2.34. With an older glibc, install a newer {SystemLibrary}.");
         }
+    }
+
+    // The first connection lets the driver choose its library.
+    private static IntPtr FindLibrary()
+    {
+        SqliteConnections.ConnectInMemory().Dispose();
+        Assembly provider = typeof(SQLite3Provider_e_sqlite3).Assembly;
+        return raw.GetNativeLibraryName() == BundledLibrary
+            && (NativeLibrary.TryLoad(BundledLibrary, provider, null, out IntPtr library)
+                || NativeLibrary.TryLoad(SystemLibrary, provider, DllImportSearchPath.SafeDirectories, out library))
+            ? library
+            : IntPtr.Zero;
     }
 
     private static bool Initialize()
