@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using StreamHouse.Broker.Clocks;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.NodeLogs;
@@ -28,13 +29,14 @@ internal sealed record BrokerStart(
     /// <param name="options">The engine's options.</param>
     /// <param name="alone">Whether this is a unified server, which takes every lease by force.</param>
     /// <param name="sole">The unified server's session, if other processes can reach its metadata.</param>
+    /// <param name="stores">Learns the clocks of a fleet's stores. Null elsewhere.</param>
     /// <param name="buffers">The pool for recovered batches.</param>
     /// <param name="ct">Cancels the start.</param>
     public static async Task<BrokerStart> RunAsync(
-        BrokerPorts ports, BrokerOptions options, bool alone, ClusterMembership? sole, BufferPool buffers, CancellationToken ct)
+        BrokerPorts ports, BrokerOptions options, bool alone, ClusterMembership? sole, StoreClocks? stores, BufferPool buffers, CancellationToken ct)
     {
         (Guid clusterId, _) = await ports.Metadata.GetOrCreateClusterAsync(ports.Random.NextGuid(), ct);
-        (OwnerGuard guard, Milestones milestones) = await OwnBucketAsync(ports, options, clusterId, isOnlyProcess: alone && sole is null, ct);
+        (OwnerGuard guard, Milestones milestones) = await OwnBucketAsync(ports, options, clusterId, isOnlyProcess: alone && sole is null, stores, ct);
 
         IReadOnlyList<DeletedGroup> deleted = await ports.Metadata.ListDeletedGroupsAsync(ct);
         Dictionary<long, KnownGroup> groups = await ReadGroupsAsync(ports.Metadata, deleted, ct);
@@ -58,7 +60,7 @@ internal sealed record BrokerStart(
     }
 
     private static async Task<(OwnerGuard, Milestones)> OwnBucketAsync(
-        BrokerPorts ports, BrokerOptions options, Guid clusterId, bool isOnlyProcess, CancellationToken ct)
+        BrokerPorts ports, BrokerOptions options, Guid clusterId, bool isOnlyProcess, StoreClocks? stores, CancellationToken ct)
     {
         ILogger logger = ports.Loggers.CreateLogger<Milestones>();
         OwnerServices services = new(
@@ -69,10 +71,13 @@ internal sealed record BrokerStart(
 
         // This comes before the marker, because a refused database must not write one.
         OwnerFindings found = await takeOver.InspectAsync(ct);
+        stores?.Database.Hear(found.State.Now);
+        stores?.Bucket.Hear(found.Newest?.StoredAt);
+        await (ports.TrustsClock ? Task.CompletedTask : services.RecallTimeAsync(found.Newest, ct));
         bool hasObjects = await ports.Metadata.HasObjectsAsync(ct);
         await ClusterMarker.VerifyOrCreateAsync(ports.Objects, clusterId, hasObjects, options.AllowOtherClusters, ports.Clock.GetUtcNow(), ct);
-        OwnerGuard guard = new(services, await takeOver.RunAsync(found, ct));
-        return (guard, new Milestones(services, guard, ports.TrustsClock ? null : found.Newest?.StoredAt));
+        OwnerGuard guard = new(services, await takeOver.RunAsync(found, ct)) { DatabaseClock = stores?.Database };
+        return (guard, new Milestones(services, guard));
     }
 
     private async Task<BrokerStart> TakeAllLeasesAsync(BrokerPorts ports, ClusterMembership? sole, CancellationToken ct)

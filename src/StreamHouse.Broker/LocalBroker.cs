@@ -39,6 +39,9 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
     public BufferPool Buffers => _core.Buffers;
 
     /// <inheritdoc/>
+    public TimeProvider Clock => _core.Ports.Clock;
+
+    /// <inheritdoc/>
     public ITopicCatalog Topics => _core.Catalog;
 
     /// <inheritdoc/>

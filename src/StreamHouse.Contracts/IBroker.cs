@@ -50,6 +50,9 @@ public interface IBroker
     /// <summary>Splits of topics. Null if the broker cannot split.</summary>
     ISplits? Splits => null;
 
+    /// <summary>The clock for records that have no timestamp. It is right even if this machine's clock is known to be behind.</summary>
+    TimeProvider? Clock => null;
+
     /// <summary>The pool for received requests.</summary>
     BufferPool Buffers { get; }
 }

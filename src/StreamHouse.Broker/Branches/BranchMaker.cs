@@ -6,6 +6,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Recovery;
@@ -79,6 +80,8 @@ internal sealed class BranchMaker(
                 Config = rows.Topic.Config.With(TopicConfig.CleanupPausedName, "true"),
                 CreatedAt = services.Clock.GetUtcNow(),
             };
+            Invariant.Check(topic.Config.IsCleanupPaused && topic.Id != rows.Topic.Id, "A branch has an id of its own, and expires nothing at first.");
+            Invariant.Check(deleted is null || rows.Topic.Id.Value == deleted, "An undelete copies the rows of the deleted topic.");
             int? factor = rows.Leases[0].Replicas is { HasDefaultFactor: false } replicas ? replicas.Wanted.Count : null;
             topics.PlanBranch(topic, replaced, factor);
             string[] groups = [.. rows.Groups.Where(group => request.CopiesGroup(Unqualified(group)))];

@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Checkpoints;
 
@@ -17,7 +18,9 @@ internal sealed class CheckpointExpiry(CheckpointServices services)
         {
             // A checkpoint answers for all times until the next one. On an idle server, that of yesterday is the one just before a mistake.
             DateTimeOffset until = successor.Checkpoint!.TakenAt;
-            if (now - until >= window || (now - until >= Coarse && until - kept <= Coarse && !hold.KeepsDeleted))
+            Invariant.Check(hold.Number < successor.Number, "Checkpoints expire in the order of their numbers.");
+            bool isDense = now - until >= Coarse && (until - kept)?.Duration() <= Coarse && !hold.KeepsDeleted;
+            if (now - until >= window || isDense)
             {
                 unneeded.Add(hold.Number);
             }
@@ -33,7 +36,7 @@ internal sealed class CheckpointExpiry(CheckpointServices services)
     /// <param name="seeksStrays">Whether to look for objects without a hold, such as those of an earlier era.</param>
     public async Task<RecoveryState> RunAsync(RecoveryState state, bool seeksStrays, CancellationToken ct)
     {
-        List<long> unneeded = FindUnneeded(state.ListCheckpoints(), state.Now, services.Options.Window);
+        List<long> unneeded = services.ReadForExpiry(state) is { } now ? FindUnneeded(state.ListCheckpoints(), now, services.Options.Window) : [];
         if (unneeded.Count > 0 || state.Holds.Any(hold => hold.IsStale))
         {
             await services.Metadata.RetireCheckpointsAsync(unneeded, ct);
@@ -60,6 +63,7 @@ internal sealed class CheckpointExpiry(CheckpointServices services)
                 .Where(o => retired.Contains(o.Name.Number) || (o.Name.Number < newest && !held.Contains(o.Name.Number)))
                 .OrderByDescending(o => o.IsIndex).Select(o => o.Key),
         ];
+        Invariant.Check(!retired.Contains(newest), "The newest checkpoint is never deleted.");
         if (keys.Length > 0 && !await services.MayChangeBucket(ct))
         {
             return false;

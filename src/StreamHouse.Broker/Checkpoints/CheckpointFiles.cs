@@ -30,7 +30,7 @@ public sealed class CheckpointFiles(IObjectStore store, string prefix)
         List<(CheckpointName, string, bool)> found = [];
         await foreach (StoredObject stored in store.ListAllAsync(prefix, ct))
         {
-            if (ObjectKey.IsValid(stored.Key) && CheckpointName.TryParse(stored.Key[prefix.Length..].Split('.')[0]) is { } name)
+            if (NameOf(stored) is { } name)
             {
                 found.Add((name, stored.Key, stored.Key == IndexKey(name.ToString())));
             }
@@ -40,6 +40,20 @@ public sealed class CheckpointFiles(IObjectStore store, string prefix)
 
     /// <summary>Lists the checkpoints that have an index, in the order of their numbers.</summary>
     public async Task<List<CheckpointName>> ListAsync(CancellationToken ct) => [.. (await ListObjectsAsync(ct)).Where(o => o.IsIndex).Select(o => o.Name)];
+
+    /// <summary>Lists the checkpoints that have an index, oldest first. See <see cref="CheckpointName.Sort"/>.</summary>
+    public async Task<List<CheckpointName>> ListByAgeAsync(CancellationToken ct)
+    {
+        List<(CheckpointName, DateTimeOffset)> found = [];
+        await foreach (StoredObject stored in store.ListAllAsync(prefix, ct))
+        {
+            if (NameOf(stored) is { } name && stored.Key == IndexKey(name.ToString()))
+            {
+                found.Add((name, stored.LastModified));
+            }
+        }
+        return CheckpointName.Sort(found);
+    }
 
     /// <summary>Reads and verifies an index.</summary>
     public async Task<CheckpointIndex> ReadIndexAsync(CheckpointName name, CancellationToken ct)
@@ -66,6 +80,9 @@ public sealed class CheckpointFiles(IObjectStore store, string prefix)
             yield return CheckpointPart.Of(bytes.AsSpan(0, length)) == part ? bytes : throw Damaged(PartKey(index.Name, number), length);
         }
     }
+
+    private CheckpointName? NameOf(StoredObject stored) =>
+        ObjectKey.IsValid(stored.Key) ? CheckpointName.TryParse(stored.Key[prefix.Length..].Split('.')[0]) : null;
 
     private BrokerException Damaged(string key, int length) => Damaged(store, key, length == 0 ? "It is missing or empty." : "Its checksum does not match.");
 }

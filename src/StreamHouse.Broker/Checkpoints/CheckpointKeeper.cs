@@ -93,7 +93,7 @@ internal sealed partial class CheckpointKeeper(CheckpointServices services, Func
         {
             state = await StopAsync(state, CheckpointMode.Dropped, "The object store is full.", ct);
         }
-        else if (state is { Mode: CheckpointMode.On, Attempts: >= AttemptsMin } && state.Now - state.DueSince >= FailingMax)
+        else if (state is { Mode: CheckpointMode.On, Attempts: >= AttemptsMin } && services.ReadForExpiry(state) - state.DueSince >= FailingMax)
         {
             state = await StopAsync(state, CheckpointMode.Dropped, $"Exports have failed for an hour. {state.Failure}", ct);
         }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 
 namespace StreamHouse.Broker.Checkpoints;
@@ -23,9 +24,26 @@ public sealed record CheckpointName(long Number, DateTimeOffset TakenAt, string 
     /// <summary>Chooses the last of the names that is at or before a time. Null chooses the last of all.</summary>
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.NoCheckpoint"/>, with the possible times.</exception>
     public static CheckpointName Choose(IReadOnlyList<CheckpointName> names, DateTimeOffset? at) =>
-        names.LastOrDefault(name => !(name.TakenAt > at)) ?? throw new BrokerException(
+        names.LastOrDefault(name => name.TakenAt == at) ?? names.LastOrDefault(name => !(name.TakenAt > at)) ?? throw new BrokerException(
             BrokerErrorCode.NoCheckpoint,
             names.Count == 0 ? "There is no checkpoint yet." : $"No checkpoint is from {Format(at!.Value)} or earlier. {ListTimes(names)}");
+
+    /// <summary>
+    /// Sorts names, oldest first. Within an era the numbers decide, because a clock may have been wrong. Two eras may be those of two restored clusters
+    /// that run side by side, so the times decide between them.
+    /// </summary>
+    /// <param name="names">Each with a time that it cannot be later than.</param>
+    public static List<CheckpointName> Sort(IEnumerable<(CheckpointName Name, DateTimeOffset Latest)> names)
+    {
+        List<(CheckpointName Name, DateTimeOffset Time)> sorted = [];
+        foreach ((CheckpointName name, DateTimeOffset latest) in names.OrderBy(n => n.Name.Number).ThenBy(n => n.Name.TakenAt))
+        {
+            DateTimeOffset time = name.TakenAt < latest ? name.TakenAt : latest;
+            bool isBehind = sorted is [.., var last] && last.Name.Number / OwnerState.EraLength == name.Number / OwnerState.EraLength && last.Time > time;
+            sorted.Add((name, isBehind ? sorted[^1].Time : time));
+        }
+        return [.. sorted.OrderBy(n => n.Time).Select(n => n.Name)];
+    }
 
     /// <summary>Names the possible times in a sentence.</summary>
     public static string ListTimes(IReadOnlyList<CheckpointName> names) =>

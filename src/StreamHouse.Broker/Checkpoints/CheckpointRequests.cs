@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Recovery;
 
 namespace StreamHouse.Broker.Checkpoints;
@@ -89,6 +90,7 @@ internal sealed record ChosenCheckpoint(CheckpointName Name, CheckpointEntry Ent
         List<CheckpointEntry> entries = state.ListCheckpoints().ConvertAll(hold => hold.Checkpoint!);
         List<CheckpointName> names = entries.ConvertAll(entry => CheckpointName.TryParse(entry.Name)!);
         CheckpointName chosen = choose(names);
+        Invariant.Check(names.Contains(chosen), "Only a usable checkpoint is chosen.");
         return new(chosen, entries[names.IndexOf(chosen)], names);
     }
 }

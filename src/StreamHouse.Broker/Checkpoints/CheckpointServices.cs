@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Clocks;
 using StreamHouse.Broker.Health;
 using StreamHouse.Broker.Metadata;
 
@@ -11,9 +12,12 @@ internal sealed record CheckpointServices(
 {
     public IMetadataStore Metadata => Ports.Metadata;
 
-    public TimeProvider Clock => Ports.Clock;
+    public TrustedClock Clock { get; } = TrustedClock.Of(Ports.Clock);
 
     public CheckpointFiles Files { get; } = CheckpointFiles.Of(Ports.Objects, ClusterId);
+
+    /// <summary>The time by which checkpoints may expire. Null while none may.</summary>
+    public DateTimeOffset? ReadForExpiry(RecoveryState state) => Clock.ReadForExpiry() is null ? null : Clock.Bound(state.Now).Earlier;
 
     /// <summary>Why this cluster must have no checkpoints. Null if it may.</summary>
     public string? FindObstacle(RecoveryState state) =>

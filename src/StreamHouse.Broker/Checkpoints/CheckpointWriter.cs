@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Recovery;
 using StreamHouse.Contracts.Topics;
 
@@ -23,6 +24,7 @@ internal sealed class CheckpointWriter(CheckpointServices services, Guid hold)
 
         // Without the hold, the collector could delete an object that a merge releases during the export.
         long number = await _metadata.BeginCheckpointAsync(hold, ct);
+        Invariant.Check(number > 0, "The metadata numbers checkpoints from one.");
         using ITableExport export = services.Exports.Begin(hold);
 
         // With later offsets, a restored pipeline would skip input whose output is still in a tail.
@@ -31,12 +33,17 @@ internal sealed class CheckpointWriter(CheckpointServices services, Guid hold)
         TableSnapshot snapshot = await export.TakeSnapshotAsync(ct);
         TimeSpan duration = services.Clock.GetElapsedTime(began);
 
-        string name = new CheckpointName(number, snapshot.TakenAt, hold.ToString("N")[..8]).ToString();
+        // If the store's clock is behind, the checkpoint would soon look expired.
+        var takenAt = DateTimeOffset.FromUnixTimeMilliseconds(services.Clock.Bound(snapshot.TakenAt + duration).Later.ToUnixTimeMilliseconds());
+        takenAt = takenAt > snapshot.TakenAt + duration ? takenAt : snapshot.TakenAt;
+        string name = new CheckpointName(number, takenAt, hold.ToString("N")[..8]).ToString();
+        Invariant.Check(CheckpointName.TryParse(name)?.Number == number, "A listing can read the name of each checkpoint.");
         CheckpointIndex index = new(
             services.ClusterId, name, snapshot.Contents, await StorePartsAsync(name, export, ct),
             incomplete.GroupBy(p => p.Topic.Value, p => p.Partition).ToDictionary(topic => topic.Key, topic => topic.Order().ToArray()));
+        Invariant.Check(index.Parts.Count > 0, "An index is stored after its parts.");
         await services.Ports.Objects.EnsureAsync(services.Files.IndexKey(name), index.Encode(), services.Clock, ct);
-        CheckpointEntry entry = new(name, snapshot.TakenAt, snapshot.Contents.Rows, index.Parts.Sum(part => (long)part.Bytes));
+        CheckpointEntry entry = new(name, takenAt, snapshot.Contents.Rows, index.Parts.Sum(part => (long)part.Bytes));
         return await _metadata.CompleteCheckpointAsync(hold, entry, snapshot.Marks, snapshot.Version, ct) ? duration : throw Expired();
     }
 

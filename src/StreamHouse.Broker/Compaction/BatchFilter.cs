@@ -24,6 +24,9 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
     /// <summary>Tombstones from this offset on do not expire.</summary>
     public long TombstoneFence { get; init; } = long.MaxValue;
 
+    /// <summary>While clocks disagree, tombstones expire by the earlier one, and get their time from the later. That one leads by this much.</summary>
+    public long StampLeadMs { get; set; }
+
     /// <summary>The number of dirty keys.</summary>
     public int Keys => _keys.Count;
 
@@ -102,7 +105,7 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
         long? stamped = batch.HasDeleteHorizon && batch.NextOffset <= state.CompactedOffset ? batch.BaseTimestamp : null;
         bool isExpired = CompactionPolicy.TombstonesDueAt(stamped, config) <= nowMs && batch.NextOffset <= TombstoneFence;
         int kept = Choose(records, batch.IsControl, isExpired, out bool hasTombstones);
-        long? since = hasTombstones && batch.NextOffset <= End ? stamped ?? nowMs : null;
+        long? since = hasTombstones && batch.NextOffset <= End ? stamped ?? nowMs + StampLeadMs : null;
         if (kept == 0)
         {
             output.Skip(batch);

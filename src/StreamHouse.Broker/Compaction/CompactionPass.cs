@@ -33,6 +33,9 @@ internal sealed class CompactionPass(PartitionWriter writer, TopicConfig config,
     public int Keys => _filter.Keys;
 
     // Use the store's clock, because all leaders of the partition share it.
+    /// <summary>See <see cref="BatchFilter.StampLeadMs"/>.</summary>
+    public long StampLeadMs { init => _filter.StampLeadMs = value; }
+
     private long NowMs => state.NowMs + (long)_ports.Clock.GetElapsedTime(_began).TotalMilliseconds;
 
     // Once true, this stays true, because the key map may be incomplete by then.

@@ -20,23 +20,14 @@ internal sealed class Compactor(LedPartitions led, CompactionServices services) 
     private const int SkippedRoundsMax = 64;
 
     private readonly CancellationTokenSource _stop = new();
-    private readonly TimeProvider _clock = services.Ports.Clock;
-    private readonly WallClockWatch _wallClock = new(services.Ports.Clock);
+    private readonly TrustedClock _clock = TrustedClock.Of(services.Ports.Clock);
     private readonly ILogger _logger = services.Ports.Loggers.CreateLogger<Compactor>();
     private Dictionary<PartitionWriter, Watched> _partitions = [];
     private Task _loop = Task.CompletedTask;
 
     /// <summary>Starts to compact in the background.</summary>
-    /// <param name="loops">Runs the loop.</param>
-    /// <param name="lastSeen">When an earlier run was last seen, if there was one.</param>
-    public void Start(BackgroundLoops loops, DateTimeOffset? lastSeen)
-    {
-        if (lastSeen is { } seen)
-        {
-            _wallClock.Expect(seen);
-        }
+    public void Start(BackgroundLoops loops) =>
         _loop = loops.RepeatAsync(BackgroundLoop.Compaction, () => services.Options.Interval, RunAsync, _stop.Token);
-    }
 
     /// <summary>Runs one pass on each partition that needs it. Repeats while a partition has more keys than fit in one pass.</summary>
     public async Task RunAsync(CancellationToken ct)
@@ -96,7 +87,7 @@ internal sealed class Compactor(LedPartitions led, CompactionServices services) 
         long end = writer.Describe().TieredEndOffset;
 
         // With a wrong clock, tombstones would expire too early.
-        if (!_wallClock.IsSteady() || end == 0 || !writer.IsOpen || config.IsCleanupPaused || !config.CleanupPolicy.HasFlag(CleanupPolicy.Compact)
+        if (_clock.ReadForExpiry() is null || end == 0 || !writer.IsOpen || config.IsCleanupPaused || !config.CleanupPolicy.HasFlag(CleanupPolicy.Compact)
             || (partition.Idle is { } idle && idle.End == end && idle.Config.Equals(config) && MsSince(idle.CheckedAt) < idle.WaitMs))
         {
             return false;
@@ -106,7 +97,7 @@ internal sealed class Compactor(LedPartitions led, CompactionServices services) 
         long stable = await metadata.ReadStableOffsetAsync(writer.Partition, ct);
 
         // The metadata may have a slice whose commit is not confirmed yet. Readers cannot see its records, so they must not replace any.
-        if (await metadata.ReadCompactionStateAsync(writer.Partition, Math.Min(stable, end), config.MinCompactionLagMs, ct) is not { } state)
+        if (await ReadStateAsync(writer.Partition, Math.Min(stable, end), config.MinCompactionLagMs, ct) is not (CompactionState state, long leadMs))
         {
             return false;
         }
@@ -126,7 +117,10 @@ internal sealed class Compactor(LedPartitions led, CompactionServices services) 
         {
             partition.Goal = state.CleanableEnd;
         }
-        using CompactionPass pass = new(writer, config, isDirtyDue ? state : state with { CleanableEnd = state.CompactedOffset }, services);
+        using CompactionPass pass = new(writer, config, isDirtyDue ? state : state with { CleanableEnd = state.CompactedOffset }, services)
+        {
+            StampLeadMs = leadMs,
+        };
         if (await pass.RunAsync(ct) is not { } compacted)
         {
             return false;
@@ -135,6 +129,21 @@ internal sealed class Compactor(LedPartitions led, CompactionServices services) 
         services.Ports.Metrics.CompactionPassed();
         Log.Compacted(_logger, writer.Topic, writer.Partition.Partition, compacted, pass.Keys);
         return isDirtyDue && compacted < Math.Min(partition.Goal, state.CleanableEnd);
+    }
+
+    // The store's clock is only one clock. If others disagree, the state gets the earlier time. The later one leads it by the returned number.
+    private async Task<(CompactionState? State, long LeadMs)> ReadStateAsync(TopicPartition partition, long stable, long lagMs, CancellationToken ct)
+    {
+        IMetadataStore metadata = services.Ports.Metadata;
+        if (await metadata.ReadCompactionStateAsync(partition, stable, lagMs, ct) is not { } state)
+        {
+            return default;
+        }
+        (DateTimeOffset earlier, DateTimeOffset later) = _clock.Bound(DateTimeOffset.FromUnixTimeMilliseconds(state.NowMs));
+        long nowMs = earlier.ToUnixTimeMilliseconds(), aheadMs = state.NowMs - nowMs;
+        CompactionState? bounded = aheadMs == 0 || lagMs == 0 ? state
+            : await metadata.ReadCompactionStateAsync(partition, stable, Math.Min(lagMs, long.MaxValue - aheadMs) + aheadMs, ct);
+        return (bounded is null ? null : bounded with { NowMs = nowMs }, later.ToUnixTimeMilliseconds() - nowMs);
     }
 
     private double MsSince(long timestamp) => _clock.GetElapsedTime(timestamp).TotalMilliseconds;

@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Clocks;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Monitoring;
 using StreamHouse.Broker.Partitions;
@@ -87,12 +88,13 @@ internal sealed class Engine
         TopicGauges gauges = new(ports.Metadata, catalog, Led, Core.Leadership, options.Metrics);
         gauges.Observe(ports.Metrics, Parts.Access.AgentId);
         Parts.Access.Observe(ports.Metrics);
-        ports.Metrics.Observe(ObservedMetric.Clock, () => [MetricSample.Of(ports.Clock.GetUtcNow().ToUnixTimeMilliseconds() / 1000.0)]);
+        TimeProvider machine = TrustedClock.Of(ports.Clock).Machine;
+        ports.Metrics.Observe(ObservedMetric.Clock, () => [MetricSample.Of(machine.GetUtcNow().ToUnixTimeMilliseconds() / 1000.0)]);
         ports.Metrics.Observe(ObservedMetric.DiskWait, () => [MetricSample.Of(Parts.Health.WriteDuration.TotalSeconds)]);
         LagSampler lag = new(Parts.GroupStore, catalog, Led, Parts.Reads.Marks, options.Metrics, ports.Clock);
         ActivityHistory activity = new(
             ports.Metrics.Activity, catalog, () => lag.AddLeaderless(gauges.Groups, Parts.Follower?.View, Core.Leadership.Incarnation), Parts.AgentId,
-            ports.Clock);
+            machine);
         LocalServer server = new(
             options, Core.Leadership, ports.Metadata, Parts.GroupStore, Parts.Health, catalog, Led, Parts.Reads.Marks, Parts.Zones, cost, activity,
             lag.History, Describe, ports.Clock, Parts.ForwardsAll);

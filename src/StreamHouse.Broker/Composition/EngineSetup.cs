@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using StreamHouse.Broker.Clocks;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Buffers;
@@ -15,9 +16,15 @@ internal sealed record EngineSetup(BrokerPorts Ports, BrokerOptions Options, Buf
     {
         ArgumentNullException.ThrowIfNull(ports);
         ArgumentNullException.ThrowIfNull(options);
-        ports = ports with { Objects = new MeteredObjectStore(ports.Objects, ports.Metrics, ports.Clock) };
+        StoreClocks? stores = ports is { TrustsClock: false, Nodes: null } && (!alone || sole is not null) ? new(ports.Clock) : null;
+        TrustedClock clock = new(ports.Clock)
+        {
+            IsMovedByHost = ports.TrustsClock,
+            Majority = stores is not null ? stores.ReadMajority : ports is { TrustsClock: false, Nodes: { } nodes } ? nodes.ReadMajorityTime : null,
+        };
+        ports = ports with { Clock = clock, Objects = new MeteredObjectStore(ports.Objects, ports.Metrics, clock) };
         FailureLatch latch = new(ports.Loggers.CreateLogger<LocalBroker>());
         BufferPool buffers = new(options.PooledBytesMax, ports.FreeMemory) { Latch = latch, AllocateHugePages = ports.AllocateHugePages };
-        return new EngineSetup(ports, options, buffers, latch, await BrokerStart.RunAsync(ports, options, alone, sole, buffers, ct));
+        return new EngineSetup(ports, options, buffers, latch, await BrokerStart.RunAsync(ports, options, alone, sole, stores, buffers, ct));
     }
 }

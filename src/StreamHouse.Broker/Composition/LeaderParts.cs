@@ -47,7 +47,7 @@ internal sealed class LeaderParts
     {
         BrokerStart start = _core.Start;
         Merger?.Start(_core.Loops);
-        Compactor?.Start(_core.Loops, start.Milestones.LastSeen);
+        Compactor?.Start(_core.Loops);
         Lifecycle = new LifecycleWorkers(
             _core.Ports, _core.Options.Lifecycle, start.ClusterId, Writes.Led, start.Milestones, _core.Storage.Objects, fleet, _core.Loops);
     }

@@ -93,18 +93,13 @@ internal sealed class UnifiedRole : IRole
     private GroupCoordinator ComposeGroups(ReadParts reads)
     {
         BrokerPorts ports = _core.Ports;
-        GroupCoordinator groups = new(
+        return new(
             new AgentGroupStore(ports.Metadata, ""), _core.Catalog, _core.Options.Groups, ports.Clock, ports.Random, ports.Metrics,
             _core.Logger<GroupCoordinator>(), () => _settings.Current.Groups, _core.Latch)
         {
             IsOfThisLog = reads.IsOfThisLogAsync,
             Judge = _core.Judge,
         };
-        if (_core.Start.Milestones.LastSeen is { } lastSeen)
-        {
-            groups.Expiry.Expect(lastSeen);
-        }
-        return groups;
     }
 
     private void OpenPartitions()

@@ -32,10 +32,6 @@ internal sealed class WriteParts
         TransactionCheck = new LateTransactionCheck(core.Latch);
         AppendTimeouts timeouts = new(ports.Clock, options.Tail.WaitTimeout, core.Loops);
         ProducerExpiry expiry = new(ports.Clock);
-        if (core.Start.Milestones.LastSeen is { } lastSeen)
-        {
-            expiry.Expect(lastSeen);
-        }
         Bypass = new LogBypass(
             ports.Objects.IsLocal ? options.NodeLog.BypassBytes : 0, core.NodeLog, Uploads.Local, core.Storage, ports.Clock, core.Loops);
         PartitionServices services = new(

@@ -16,13 +16,10 @@ internal sealed class OffsetExpiry(
     GroupStore store, GroupTable groups, GroupWrites writes, Func<TopicId, TopicDescription?> findTopic, GroupOptions options, TimeProvider clock,
     IRandomSource random, BackgroundLoops loops, ILogger logger)
 {
-    private readonly WallClockWatch _wallClock = new(clock);
+    private readonly TrustedClock _clock = TrustedClock.Of(clock);
 
     // Topics with old offsets that no member subscribed to at the last search. A consumer that is just restarting is back by the next search.
     private Dictionary<string, HashSet<TopicId>> _unreadByGroup = [];
-
-    /// <summary>See <see cref="WallClockWatch.Expect"/>. Call it before the first pass.</summary>
-    public void Expect(DateTimeOffset lastSeen) => _wallClock.Expect(lastSeen);
 
     /// <summary>Runs until cancelled. A failed pass is repeated.</summary>
     public Task RunAsync(CancellationToken ct) =>
@@ -31,11 +28,10 @@ internal sealed class OffsetExpiry(
     /// <summary>Checks all groups once. Does nothing while the wall clock jumps, because offsets would look older than they are.</summary>
     public async Task RunOnceAsync(CancellationToken ct)
     {
-        if (!_wallClock.IsSteady())
+        if (_clock.ReadForExpiry() is not { } now)
         {
             return;
         }
-        DateTimeOffset now = clock.GetUtcNow();
         Dictionary<string, HashSet<TopicId>> unreadByGroup = new(StringComparer.Ordinal);
         foreach (StoredGroup stored in await store.ListGroupsAsync(ct))
         {
@@ -62,7 +58,7 @@ internal sealed class OffsetExpiry(
 
     private Task<int> ExpireEmptyAsync(StoredGroup stored, DateTimeOffset now, CancellationToken ct) =>
         stored.HasMembers
-            ? NoteEmptiedAsync(stored.Group, now, ct)
+            ? NoteEmptiedAsync(stored.Group, _clock.GetUtcNow(), ct)
             : writes.DeleteAsync(stored.Group, () => store.ExpireAsync(stored.Group, now - options.OffsetsRetention, ct));
 
     private async Task<int> ExpireUnreadAsync(

@@ -35,10 +35,6 @@ internal sealed class LifecycleWorkers : IAsyncDisposable
             MayPrune = TryHoldAsync,
             FindKept = ct => UnreadRecords.FindAsync(ports.Metadata, ct),
         };
-        if (milestones.LastSeen is { } lastSeen)
-        {
-            retention.Expect(lastSeen);
-        }
         _collector = new ObjectCollector(
             clusterId, ports.Metadata, ports.Objects, options, ports.Clock, ports.Random, ports.Metrics,
             ports.Loggers.CreateLogger<ObjectCollector>())

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging;
+using StreamHouse.Broker.Clocks;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Segments;
 
@@ -9,6 +10,8 @@ namespace StreamHouse.Broker.Lifecycle;
 internal sealed class OrphanSorter(IManifestStore manifest, IObjectStore objects, LifecycleOptions options, TimeProvider clock, ILogger logger)
 {
     private const int LoggedSlicesMax = 20;
+
+    private readonly TrustedClock _clock = TrustedClock.Of(clock);
 
     // The retained objects of the last search. Each is logged once, although every search meets it again.
     private HashSet<Guid> _logged = [];
@@ -62,7 +65,7 @@ internal sealed class OrphanSorter(IManifestStore manifest, IObjectStore objects
     }
 
     private bool IsRetained(StoredObject stored) =>
-        options.OrphanRetention > TimeSpan.Zero && clock.GetUtcNow() - stored.LastModified < options.OrphanRetention;
+        options.OrphanRetention > TimeSpan.Zero && !(_clock.ReadForExpiry() - stored.LastModified >= options.OrphanRetention);
 }
 
 /// <summary>The result of <see cref="OrphanSorter"/>.</summary>

@@ -15,11 +15,11 @@ public sealed class RetentionWorker
     private readonly ILogDirectory _logs;
     private readonly IManifestStore _manifest;
     private readonly LifecycleOptions _options;
-    private readonly TimeProvider _clock;
-    private readonly WallClockWatch _wallClock;
+    private readonly TrustedClock _clock;
     private readonly BrokerMetrics _metrics;
     private readonly ILogger<RetentionWorker> _logger;
     private IReadOnlyDictionary<TopicPartition, long>? _kept;
+    private bool _hasWarned;
 
     /// <summary>Creates the worker. <see cref="RunOnceAsync"/> runs it.</summary>
     public RetentionWorker(
@@ -29,8 +29,7 @@ public sealed class RetentionWorker
         _logs = logs;
         _manifest = manifest;
         _options = options;
-        _clock = clock;
-        _wallClock = new WallClockWatch(clock);
+        _clock = TrustedClock.Of(clock);
         _metrics = metrics;
         _logger = logger;
     }
@@ -40,9 +39,6 @@ public sealed class RetentionWorker
 
     /// <summary>Finds the offsets that log starts must not pass. A pass calls it once, if something has expired.</summary>
     public Func<CancellationToken, Task<IReadOnlyDictionary<TopicPartition, long>>>? FindKept { get; init; }
-
-    /// <summary>Tells the time at which an earlier run was last seen. Call it before the first pass.</summary>
-    public void Expect(DateTimeOffset lastSeen) => _wallClock.Expect(lastSeen);
 
     /// <summary>Runs one pass over all led partitions, then prunes the manifest.</summary>
     public async Task RunOnceAsync(CancellationToken ct)
@@ -71,17 +67,19 @@ public sealed class RetentionWorker
     /// <summary>The time that records are compared with. While the wall clock jumps, a time at which no record has expired.</summary>
     private DateTimeOffset ReadClock()
     {
-        bool wasSteady = _wallClock.Jump == TimeSpan.Zero;
-        bool isSteady = _wallClock.IsSteady();
+        DateTimeOffset? now = _clock.ReadForExpiry();
+        (bool wasSteady, TimeSpan jump) = (!_hasWarned, _clock.Jump);
+        bool isSteady = jump == TimeSpan.Zero;
+        _hasWarned = !isSteady;
         if (wasSteady && !isSteady)
         {
-            Log.WallClockJumped(_logger, _wallClock.Jump, WallClockWatch.SettleTime);
+            Log.WallClockJumped(_logger, jump, WallClockWatch.SettleTime);
         }
         else if (!wasSteady && isSteady)
         {
             Log.WallClockSteady(_logger);
         }
-        return isSteady ? _clock.GetUtcNow() : DateTimeOffset.MinValue;
+        return now ?? DateTimeOffset.MinValue;
     }
 
     private async Task RetireAsync(LedPartition partition, DateTimeOffset now, CancellationToken ct)

@@ -89,6 +89,9 @@ public sealed record OwnerState(Guid ClusterId, long Milestone, string Identity,
     /// <summary>The committed end of the partition that the caller has named. Null if it has no lease row.</summary>
     public long? EndOffset { get; init; }
 
+    /// <summary>The database's clock. Null if an older program has answered.</summary>
+    public DateTimeOffset? Now { get; init; }
+
     /// <summary>Whether no server has stored the current timeline yet.</summary>
     public bool HasNewTimeline => Timeline != 0 && Timeline != StoredTimeline;
 }

@@ -1,7 +1,9 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using StreamHouse.Broker.Clocks;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Ownership;
 
@@ -26,8 +28,9 @@ public sealed class BucketClaim
 
         // There is no metadata yet, and the wait needs none.
         BucketClaim claim = new(
-            new OwnerServices(Metadata: null!, milestones, random.NextGuid(), TimeSpan.FromSeconds(1), clock, NullLogger.Instance),
+            new OwnerServices(Metadata: null!, milestones, random.NextGuid(), TimeSpan.FromSeconds(1), TrustedClock.Of(clock), NullLogger.Instance),
             await milestones.FindNewestAsync(0, ct));
+        await claim._services.RecallTimeAsync(claim._newest, ct);
         if (claim._newest is { } newest && !milestones.IsLocal && await milestones.ReadAsync(newest.Number, ct) is { IsStopped: false } running)
         {
             waiting(SilenceWait.Intervals * running.Interval);
@@ -43,6 +46,7 @@ public sealed class BucketClaim
     {
         (MilestoneObjects milestones, long seen) = (_services.Milestones, _newest?.Number ?? 0);
         long era = OwnerServices.NextEra(Math.Max(Math.Max(seen, known), await metadata.ReadMilestoneAsync(ct)));
+        Invariant.Check(era > seen && era > known && era % OwnerState.EraLength == 0, "A claim begins an era after all known ones.");
         RefuseIfAny(await milestones.FindLastAsync(seen, long.MaxValue, ct));
 
         // No server of this era runs yet, and the first one stores a milestone. So a second attempt needs no wait.

@@ -22,6 +22,12 @@ internal sealed record Milestone(long Number, TimeSpan Interval, Guid Writer)
     /// <summary>Whether the last server stored it at a clean stop.</summary>
     public bool IsStopped { get; init; }
 
+    /// <summary>The time that its writer trusted. The object's own time may come from a wrong clock. Null from an older program.</summary>
+    public DateTimeOffset? Time { get; init; }
+
+    /// <summary>Whether its writer's wall clock showed another time.</summary>
+    public bool IsClockSuspected { get; init; }
+
     /// <summary>Set in the first milestone of an era.</summary>
     public EraClaim? Claim { get; init; }
 
@@ -38,6 +44,8 @@ internal sealed record Milestone(long Number, TimeSpan Interval, Guid Writer)
                 return new Milestone(number, TimeSpan.FromMilliseconds(intervalMs), json.GetProperty("writer").GetGuid())
                 {
                     IsStopped = json.TryGetProperty("stopped", out JsonElement stopped) && stopped.GetBoolean(),
+                    Time = json.TryGetProperty("time", out JsonElement time) ? time.GetDateTimeOffset() : null,
+                    IsClockSuspected = json.TryGetProperty("clockSuspected", out JsonElement suspected) && suspected.GetBoolean(),
                     Claim = !json.TryGetProperty("claim", out JsonElement claim) ? null : new EraClaim(
                         claim.GetProperty("database").GetString() ?? "", claim.GetProperty("takeOver").GetGuid(),
                         claim.GetProperty("repairs").GetBoolean()),
@@ -64,6 +72,14 @@ internal sealed record Milestone(long Number, TimeSpan Interval, Guid Writer)
             if (IsStopped)
             {
                 json.WriteBoolean("stopped", true);
+            }
+            if (Time is { } time)
+            {
+                json.WriteString("time", time.UtcDateTime);
+            }
+            if (IsClockSuspected)
+            {
+                json.WriteBoolean("clockSuspected", true);
             }
             if (Claim is { } claim)
             {

@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Ownership;
 
@@ -10,8 +11,7 @@ namespace StreamHouse.Broker.Ownership;
 /// </summary>
 /// <param name="services">The stores.</param>
 /// <param name="guard">Stops the server when a check fails.</param>
-/// <param name="lastSeen">See <see cref="LastSeen"/>.</param>
-internal sealed class Milestones(OwnerServices services, OwnerGuard guard, DateTimeOffset? lastSeen)
+internal sealed class Milestones(OwnerServices services, OwnerGuard guard)
 {
     private const int Kept = 5;
 
@@ -21,9 +21,6 @@ internal sealed class Milestones(OwnerServices services, OwnerGuard guard, DateT
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
 
     private readonly MilestoneObjects _objects = services.Milestones;
-
-    /// <summary>When the newest milestone was stored before this start. Null if there was none.</summary>
-    public DateTimeOffset? LastSeen => lastSeen;
 
     /// <summary>Sets the first milestone of this process.</summary>
     /// <exception cref="BrokerException">The database no longer owns the bucket.</exception>
@@ -132,6 +129,7 @@ internal sealed class Milestones(OwnerServices services, OwnerGuard guard, DateT
     private async Task StoreAsync(Milestone milestone, CancellationToken ct)
     {
         guard.NoteMilestone(milestone.Number);
+        Invariant.Check(guard.Milestone >= milestone.Number, "The guard knows a milestone before the bucket has it.");
         if (!await _objects.TryStoreAsync(milestone, ct))
         {
             throw await guard.LoseAsync(

@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Clocks;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
@@ -28,6 +29,9 @@ internal sealed class OwnerGuard(OwnerServices services, OwnerState started)
 
     /// <summary>Completes when a check has failed. The process must then exit.</summary>
     public Task<Exception> Failed => _failed.Task;
+
+    /// <summary>Gets the database's time from each check.</summary>
+    public HeardClock? DatabaseClock { get; init; }
 
     /// <summary>The highest milestone that the database has shown.</summary>
     public long Milestone
@@ -111,6 +115,7 @@ internal sealed class OwnerGuard(OwnerServices services, OwnerState started)
         }
         OwnerState state = await services.Metadata.ReadOwnerAsync(commit?.Partition, ct)
             ?? throw await LoseAsync("The database no longer has this cluster, or has the tables of an older version.", hasLostChanges: true);
+        DatabaseClock?.Hear(state.Now);
         if (state.ClusterId != started.ClusterId)
         {
             throw await LoseAsync(

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using StreamHouse.Broker.Clocks;
 using StreamHouse.Broker.Metadata;
 
 namespace StreamHouse.Broker.Ownership;
@@ -17,5 +18,19 @@ internal sealed record OwnerServices(
     public static long NextEra(long milestone) => ((milestone / OwnerState.EraLength) + 1) * OwnerState.EraLength;
 
     /// <summary>A milestone that this process stores.</summary>
-    public Milestone NewMilestone(long number) => new(number, Interval, Process);
+    public Milestone NewMilestone(long number)
+    {
+        (DateTimeOffset time, bool isSuspected) = TrustedClock.Of(Clock).ReadProof();
+        return new(number, Interval, Process) { Time = time, IsClockSuspected = isSuspected };
+    }
+
+    /// <summary>Tells the clock when the cluster was last seen. Call it before this process stores a milestone.</summary>
+    public async Task RecallTimeAsync(ListedMilestone? newest, CancellationToken ct)
+    {
+        Milestone? content = newest is null ? null : await Milestones.ReadAsync(newest.Number, ct);
+        if ((content?.Time ?? newest?.StoredAt) is { } lastSeen && lastSeen < HeardClock.Latest)
+        {
+            TrustedClock.Of(Clock).Expect(lastSeen, content!.IsClockSuspected);
+        }
+    }
 }

@@ -10,27 +10,8 @@ internal sealed class ProducerExpiry(TimeProvider clock)
 {
     private static readonly TimeSpan IdleMax = TimeSpan.FromDays(1);
 
-    private readonly Lock _lock = new();
-    private readonly WallClockWatch _wallClock = new(clock);
-
-    /// <summary>See <see cref="WallClockWatch.Expect"/>.</summary>
-    public void Expect(DateTimeOffset lastSeen)
-    {
-        lock (_lock)
-        {
-            _wallClock.Expect(lastSeen);
-        }
-    }
+    private readonly TrustedClock _clock = TrustedClock.Of(clock);
 
     /// <summary>Producers may be forgotten if their last batch is older than this, in ms since 1970.</summary>
-    public long BeforeMs
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _wallClock.IsSteady() ? (clock.GetUtcNow() - IdleMax).ToUnixTimeMilliseconds() : long.MinValue;
-            }
-        }
-    }
+    public long BeforeMs => (_clock.ReadForExpiry() - IdleMax)?.ToUnixTimeMilliseconds() ?? long.MinValue;
 }

@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Clocks;
 using StreamHouse.Broker.Following;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Links;
@@ -43,7 +44,7 @@ internal sealed class TombstoneRounds(TopicId topic, LinkServices services)
     private bool IsDue(PartitionWriter writer) => _fences[writer] is var fence && (fence.Candidate <= fence.Offset || HasWaited(writer, fence));
 
     private bool HasWaited(PartitionWriter writer, TombstoneFence fence) =>
-        (services.Clock.GetUtcNow() - fence.CandidateAt).TotalMilliseconds >= writer.Config.DeleteRetentionMs;
+        (TrustedClock.Of(services.Clock).ReadForExpiry() - fence.CandidateAt)?.TotalMilliseconds >= writer.Config.DeleteRetentionMs;
 
     private async Task LoadAsync(IReadOnlyList<PartitionWriter> writers, CancellationToken ct)
     {

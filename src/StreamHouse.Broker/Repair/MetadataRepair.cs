@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Repair;
@@ -76,6 +77,7 @@ internal sealed class MetadataRepair
                 partition.DropReplaced(logged[partition.Lease.GroupId]);
             }
             slices += (await TaskWaits.AllAsync(Enumerable.Range(0, PartitionsAtOnce).Select(_ => ReplayEachAsync(found, ct)))).Sum();
+            Invariant.Check(found.Count == 0, "Each partition with found slices is replayed before the cut.");
             (waiting, isFirst) = (search.Postponed, false);
             if (Rebuild is not null && search.Unknown.Count > 0)
             {

@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
 
 namespace StreamHouse.Broker.Repair;
@@ -28,6 +29,7 @@ internal sealed class PartitionReplay(MetadataRepair repair, FoundSlices found)
             _log = _log with { Epoch = Math.Max(_log.Epoch, last.Epoch) };
         }
         List<FoundSlice> merged = [.. found.ChooseMerged()];
+        Invariant.Check(merged.Zip(merged.Skip(1)).All(p => p.First.Slice.EndOffset <= p.Second.Slice.BaseOffset), "Merged slices do not overlap.");
         foreach (FoundSlice slice in merged.Where(s => s.Slice.EndOffset <= found.Lease.EndOffset))
         {
             await TryAdoptAsync(slice, ct);
@@ -43,6 +45,7 @@ internal sealed class PartitionReplay(MetadataRepair repair, FoundSlices found)
         {
             ct.ThrowIfCancellationRequested();
         }
+        Invariant.Check(_log.EndOffset >= found.Lease.EndOffset && _log.Epoch >= found.Lease.Epoch, "A replay takes no log back.");
         Report(later);
         return _adopted;
     }
@@ -105,6 +108,8 @@ internal sealed class PartitionReplay(MetadataRepair repair, FoundSlices found)
     private async Task<bool> TryAdoptAsync(FoundSlice candidate, CancellationToken ct, long logStart = 0)
     {
         SegmentSlice slice = candidate.Slice;
+        Invariant.Check(slice.Partition == _log.Partition, "A replay only adopts slices of its own partition.");
+        Invariant.Check(slice.BaseOffset <= Math.Max(_log.EndOffset, logStart), "A replay only skips offsets that retention has deleted.");
         SliceTransactions? transactions;
         try
         {

@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Repair;
@@ -127,6 +128,7 @@ internal sealed class SliceSearch(MetadataRepair repair, Dictionary<TopicPartiti
         _found.Remove(partition.Lease.Partition);
         _slices -= partition.Slices.Count;
         Postponed.Add(partition.Lease.Partition, partition.Lease);
+        Invariant.Check(_slices >= 0 && _found.Count > 0, "A search keeps a partition, so that the repair ends.");
     }
 
     private async Task ReportStrangersAsync(CancellationToken ct)

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Repair;
@@ -41,6 +42,7 @@ internal sealed class SliceWalk
                 throw Damaged(slice);
             }
             int walked = walk.AddWholeBatches(buffer.AsSpan(0, length), slice);
+            Invariant.Check(walked <= length, "A walk stays within the bytes that it has read.");
             crc = Crc32C.Append(crc, buffer.AsSpan(0, walked));
             done += walked;
             wanted = walked > 0 ? PieceBytes : SizeOfLargeBatch(buffer.AsSpan(0, length), slice, slice.Length - done);

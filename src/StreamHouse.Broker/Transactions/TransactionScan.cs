@@ -16,7 +16,7 @@ internal sealed class TransactionScan(TransactionServices services, TransactionR
 
     private static readonly TimeSpan ExpiryIntervalMax = TimeSpan.FromMinutes(10);
 
-    private readonly WallClockWatch _wallClock = new(services.Clock);
+    private readonly TrustedClock _clock = TrustedClock.Of(services.Clock);
     private long _expiredAt = services.Clock.GetTimestamp();
     private Dictionary<(long ProducerId, int Number), long> _firstSeen = [];
     private long _led;
@@ -105,12 +105,12 @@ internal sealed class TransactionScan(TransactionServices services, TransactionR
     {
         TimeSpan retention = services.Options.IdRetention;
         TimeSpan since = services.Clock.GetElapsedTime(_expiredAt);
-        if ((since < retention && since < ExpiryIntervalMax) || !_wallClock.IsSteady())
+        if ((since < retention && since < ExpiryIntervalMax) || _clock.ReadForExpiry() is not { } now)
         {
             return;
         }
         _expiredAt = services.Clock.GetTimestamp();
-        if (await services.Store.ExpireTransactionsAsync(services.AgentGroup, services.Clock.GetUtcNow() - retention, ct) is > 0 and var expired)
+        if (await services.Store.ExpireTransactionsAsync(services.AgentGroup, now - retention, ct) is > 0 and var expired)
         {
             Log.IdsExpired(services.Logger, expired);
         }

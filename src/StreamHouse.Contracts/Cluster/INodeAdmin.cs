@@ -6,6 +6,9 @@ public interface INodeAdmin
     /// <summary>The last report that this server has heard. Reading it costs no I/O, so metrics use it.</summary>
     NodesReport Current { get; }
 
+    /// <summary>The time that the clocks of most nodes have reached. Null until the leader has heard enough of them. It costs no I/O.</summary>
+    DateTimeOffset? ReadMajorityTime() => null;
+
     /// <summary>Asks the leader for a report with fresh counts. Without a leader, it returns what this server knows.</summary>
     Task<NodesReport> ListAsync(CancellationToken ct);
 

@@ -51,7 +51,7 @@ internal sealed class Appender(IBroker broker, Caller caller, TimeProvider clock
                 Count(topic, received.Length);
                 return produce.Append(message.Partition, received, acks);
             }
-            BufferSlice batch = (_encoder ??= new RecordEncoder(broker.Buffers, clock, TraceContext)).Encode(message);
+            BufferSlice batch = (_encoder ??= new RecordEncoder(broker.Buffers, broker.Clock ?? clock, TraceContext)).Encode(message);
             bytes = batch.Owner.Capacity;
             Count(topic, batch.Length);
             try

@@ -99,7 +99,7 @@ internal sealed class ProduceEndpoint(
             // The topic may have been split while the body arrived.
             topic = broker.Topics.Find(topic.Id) ?? topic;
             KeyHash hash = RecordPlacement.HashOf(topic, parameters.Hash);
-            DateTimeOffset now = clock.GetUtcNow();
+            DateTimeOffset now = (broker.Clock ?? clock).GetUtcNow();
             int sticky = placement.NextSticky(broker, topic, now);
             long nowMs = now.ToUnixTimeMilliseconds();
             RecordHeader[] trace = RequestTraces.HeadersOfCaller();

@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Ownership;
+using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Hosting.Engines;
 using StreamHouse.Services.Starting;
@@ -23,7 +24,7 @@ internal static class EngineFailure
                 return Explained(ExitCode.Replaced);
             case ClusterOccupiedException:
                 return Explained(ExitCode.ClusterInUse);
-            case OwnershipLostException:
+            case OwnershipLostException or BrokerException { Code: BrokerErrorCode.DataDamaged }:
                 return Explained(ExitCode.DataRefused);
             case BrokenInvariantException:
                 log.Failed(cause);

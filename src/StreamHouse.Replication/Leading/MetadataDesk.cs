@@ -1,3 +1,4 @@
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Replication.Calls;
 using StreamHouse.Replication.Copies;
 using StreamHouse.Replication.Ports;
@@ -54,6 +55,7 @@ internal sealed class MetadataDesk(ISqlExecutor sql, long term, TimeProvider clo
                 answers.Add((ClusterJson.Write(CallFailure.Of(e)), true));
             }
         }
+        Invariant.Check(answers.Count == calls.Count, "Each write of a batch gets one answer.");
         return Replies.OfBytes(WriteBatches.Join(answers));
     }
 

@@ -41,5 +41,9 @@ internal static class NewLeaderSql
         {
             session.Execute($"UPDATE {table} SET {column} = {now} + @hold WHERE {column} > {now} + @hold", ("@hold", HoldMillisecondsMax));
         }
+        if (session.Scalar("SELECT max(version) FROM schema_version") >= Migrations.WithCheckpoints)
+        {
+            HoldSql.FollowClock(session);
+        }
     }
 }

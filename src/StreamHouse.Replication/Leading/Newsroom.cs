@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Async;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Replication.Rosters;
 
 namespace StreamHouse.Replication.Leading;
@@ -18,6 +19,9 @@ internal sealed class Newsroom(long term, NodeTasks tasks)
     private ClusterNews _news = new(term, 0, null, null);
     private long _publishedAt;
 
+    /// <summary>Returns <see cref="ClusterNews.MajorityTime"/>.</summary>
+    public Func<DateTimeOffset?>? ReadTime { get; set; }
+
     public void Publish(Roster roster, NodesReport report)
     {
         lock (_lock)
@@ -28,6 +32,7 @@ internal sealed class Newsroom(long term, NodeTasks tasks)
                 return;
             }
             (_news, _publishedAt) = (new(term, _news.Number + 1, roster, report), tasks.Clock.GetTimestamp());
+            Invariant.Check(!_changed.Task.IsCompleted, "Each piece of news wakes its own waiters.");
             _changed.SetResult();
             _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
         }
@@ -44,11 +49,12 @@ internal sealed class Newsroom(long term, NodeTasks tasks)
         using CancellationTokenSource late = new(WaitMax, tasks.Clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, ct, tasks.Stopping);
         await changed.EndsAsync(either.Token);
+        DateTimeOffset? time = ReadTime?.Invoke();
         lock (_lock)
         {
             return tasks.Stopping.IsCancellationRequested ? throw NodeUnavailableException.NotLeader()
-                : _news.Number > known ? _news
-                : new(term, known, null, null);
+                : _news.Number > known ? _news with { MajorityTime = time }
+                : new(term, known, null, null) { MajorityTime = time };
         }
     }
 

@@ -35,6 +35,18 @@ internal sealed class RollCall(RosterBook book, TimeProvider clock)
     public IReadOnlyDictionary<int, NodeStatus> List() =>
         book.Roster!.Nodes.Where(node => node.State != NodeState.Left).ToDictionary(node => node.Id, StatusOf);
 
+    /// <summary>See <see cref="ClusterNews.MajorityTime"/>. One clock decides only if the cluster has no other.</summary>
+    public DateTimeOffset? ReadMajorityTime()
+    {
+        lock (_lock)
+        {
+            NodeStatus[] nodes = [.. List().Values];
+            DateTimeOffset[] times =
+                [.. nodes.Where(n => n.IsLive).Select(n => n.Signal!.Time + clock.GetElapsedTime(_heard[n.Id].At)).OfType<DateTimeOffset>().Order()];
+            return times.Length > 1 || (times.Length == 1 && nodes.Count(n => !n.IsGone) == 1) ? times[(times.Length - 1) / 2] : null;
+        }
+    }
+
     public NodeStatus StatusOf(RosterEntry node)
     {
         lock (_lock)

@@ -1,4 +1,5 @@
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Raft.Hosting;
 using StreamHouse.Raft.Hosting.Groups;
 using StreamHouse.Replication.Rosters;
@@ -24,6 +25,7 @@ internal sealed class SeatKeeper(RaftGroup group, ISqlExecutor sql, RosterBook b
         Roster roster = book.Roster!;
         int[] voters = [.. raft.Voters.Select(n => n.Value)];
         SeatPlan plan = Plan = SeatPlan.Choose(nodes, voters, roster.Shape.Voters, book.Id, book.Options.Seeds);
+        Invariant.Check(plan.Voters.Count % 2 == 1 && !plan.Voters.Overlaps(plan.Waiting), "A plan has an odd number of voters, and none of them waits.");
         int[] learners = [.. plan.Voters.Union(plan.Waiting).Except(voters).Order()];
         if (raft.IsJoint)
         {
@@ -44,6 +46,7 @@ internal sealed class SeatKeeper(RaftGroup group, ISqlExecutor sql, RosterBook b
         else if (!plan.Voters.SetEquals(voters) && plan.Voters.Except(voters).All(id => IsCurrent(raft, id))
             && 2 * plan.Voters.Count(id => nodes.GetValueOrDefault(id) is { IsLive: true }) > plan.Voters.Count)
         {
+            Invariant.Check(plan.Voters.Except(voters).All(id => nodes[id].Entry.IsSeated), "A node is seated before it votes.");
             await ChangeAsync(plan.Voters, plan.Waiting);
             string names = string.Join(", ", plan.Voters.Order().Select(id => roster.Find(id)?.Name));
             tasks.Logger.VotersChanged(names);

@@ -26,6 +26,7 @@ internal sealed class Steward(
     public void Start()
     {
         repair.Counted = Wake;
+        news.ReadTime = rollCall.ReadMajorityTime;
         tasks.Repeat("care of the nodes", _wake, StepAsync);
     }
 

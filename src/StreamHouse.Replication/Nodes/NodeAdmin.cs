@@ -18,6 +18,8 @@ internal sealed class NodeAdmin(NodeParts node) : INodeAdmin
 
     public NodesReport Current => node.Finder.LostFor < ElectionMax ? node.Book.News : WithoutLeader();
 
+    public DateTimeOffset? ReadMajorityTime() => node.MajorityTime.Read();
+
     public async Task<NodesReport> ListAsync(CancellationToken ct)
     {
         try

@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Clocks;
 using StreamHouse.Replication.Calls;
 using StreamHouse.Replication.Copies;
 using StreamHouse.Replication.Ports;
@@ -12,6 +13,7 @@ internal sealed class NodeParts
     public NodeParts(NodePorts ports, RosterBook book, INodeService self, NodeTasks tasks, Task<Exception> failed)
     {
         (Ports, Book, Tasks) = (ports, book, tasks);
+        MajorityTime = new(ports.Clock);
         Calls = new(ports.Links, self, book, ports.Clock);
         Greeter = new(Calls, ports.Links, book, tasks);
         Finder = new(Greeter, book, tasks);
@@ -28,6 +30,9 @@ internal sealed class NodeParts
     public RosterBook Book { get; }
 
     public NodeTasks Tasks { get; }
+
+    /// <summary>See <see cref="ClusterNews.MajorityTime"/>.</summary>
+    public HeardClock MajorityTime { get; }
 
     public NodeCalls Calls { get; }
 

@@ -35,10 +35,13 @@ internal sealed class NodeReporter(NodeParts node, MetadataReplica? replica)
             IsFull = node.Copies.Holder?.IsFull ?? false,
             IsStalled = replica?.WriteDuration > RollCall.SilenceMax,
             HasRegisteredFiles = node.Keeper?.HasScanned ?? true,
+            Time = node.Tasks.Clock.GetUtcNow(),
             KnownTerm = _known.Term,
             KnownNumber = _known.Number,
         };
-        if (await node.Leader.AskAsync<ClusterNews>(Report, signal, ct) is { Roster: { } roster, Report: { } report } news)
+        ClusterNews news = await node.Leader.AskAsync<ClusterNews>(Report, signal, ct);
+        node.MajorityTime.Hear(news.MajorityTime);
+        if (news is { Roster: { } roster, Report: { } report })
         {
             book.News = report;
             book.Adopt(roster);

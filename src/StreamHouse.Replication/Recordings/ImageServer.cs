@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using StreamHouse.Broker.Async;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Records;
 using StreamHouse.Replication.Calls;
 using StreamHouse.Replication.Ports;
@@ -126,6 +127,7 @@ internal sealed class ImageServer : IDisposable
                     image.Dispose();
                     throw new NodeUnavailableException("The node stops.");
                 }
+                Invariant.Check(!_offered.ContainsKey(request.Node), "A node is offered one image at a time.");
                 ImageOffer offer = new(_run, ++_number, image.Bytes);
                 _offered[request.Node] = new(request.Node, index, offer, image, _clock.GetTimestamp());
                 return offer;

@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Async;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Raft.Hosting.Groups;
 using StreamHouse.Storage.Metadata;
 
@@ -138,6 +139,7 @@ internal sealed class RaftSqlExecutor : ISqlExecutor
         }
 
         // A recording without statements is proposed too. Its results are true only if no other leader has changed the tables.
+        Invariant.Check(recording is not null || batch.Count == 0, "No write runs on tables that another leader has changed.");
         Exception? failure = recording is null ? NodeUnavailableException.NotLeader() : await ProposeAsync(recording.Encode(), ct);
         foreach ((SqlWork work, Exception? refusal) in batch)
         {
@@ -164,6 +166,7 @@ internal sealed class RaftSqlExecutor : ISqlExecutor
                 {
                     break;
                 }
+                Invariant.Check(head >= _head, "The recordings of a leader take effect in their order.");
                 _head = head;
                 return null;
             }

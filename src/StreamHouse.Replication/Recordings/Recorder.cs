@@ -3,6 +3,7 @@ using System.Globalization;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Storage.Metadata;
 
 namespace StreamHouse.Replication.Recordings;
@@ -31,6 +32,7 @@ internal sealed class Recorder(SqlSession session)
     public IReadOnlyList<RecordedStatement> Run(Func<SqlWork?> next, List<(SqlWork Work, Exception? Refusal)> ran)
     {
         (_statements, _bytes) = ([], 0);
+        Invariant.Check(ran.Count == 0 && session.Executed is null, "One recording is made at a time.");
         try
         {
             session.Execute(session.Dialect.BeginWrite);

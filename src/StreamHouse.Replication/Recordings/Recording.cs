@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Replication.Recordings;
 
@@ -53,6 +54,7 @@ internal sealed record Recording(long Predecessor, IReadOnlyList<RecordedStateme
         Dictionary<string, int> numbers = [];
         foreach (RecordedStatement statement in Statements)
         {
+            Invariant.Check(statement.Values.Length == statement.Text.Names.Length, "A recorded statement has a value for each parameter.");
             bool isNew = numbers.TryAdd(statement.Text.Sql, numbers.Count);
             writer.Write7BitEncodedInt(numbers[statement.Text.Sql]);
             if (isNew)

@@ -1,3 +1,4 @@
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Storage.Metadata;
 
@@ -40,6 +41,7 @@ internal sealed class ReplicatedTables : IAsyncDisposable
             {
                 return false;
             }
+            Invariant.Check(_head <= Applied && _synced <= Applied, "The file has applied all that has changed it, and all that it has synced.");
             var recording = Recording.Decode(entry);
             bool fits = recording.Predecessor == _head;
             if (fits && recording.Statements.Count > 0)
@@ -103,6 +105,7 @@ internal sealed class ReplicatedTables : IAsyncDisposable
             if (Applied < wanted)
             {
                 _replayer.Dispose();
+                Invariant.Check(wanted > _synced, "An image replaces no entry that the file has promised to keep.");
                 File.Install(image);
                 ReadPosition();
             }

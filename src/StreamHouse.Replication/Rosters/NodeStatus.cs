@@ -18,6 +18,9 @@ internal sealed record NodeSignal(int Id, Guid Run, ClusterShape Shape)
     /// <summary>Whether this process has compared its whole folder with the metadata.</summary>
     public bool HasRegisteredFiles { get; init; }
 
+    /// <summary>Its wall clock. Null from an older program.</summary>
+    public DateTimeOffset? Time { get; init; }
+
     /// <summary>The news that it has. The leader waits a moment for newer ones.</summary>
     public long KnownTerm { get; init; }
 
@@ -25,7 +28,11 @@ internal sealed record NodeSignal(int Id, Guid Run, ClusterShape Shape)
 }
 
 /// <summary>What the leader tells all processes. Roster and report are null if the process has them already.</summary>
-internal sealed record ClusterNews(long Term, long Number, Roster? Roster, NodesReport? Report);
+internal sealed record ClusterNews(long Term, long Number, Roster? Roster, NodesReport? Report)
+{
+    /// <summary>The time that the clocks of most live nodes have reached. Null while the leader hears too few, and from an older program.</summary>
+    public DateTimeOffset? MajorityTime { get; init; }
+}
 
 /// <summary>A node as the leader sees it.</summary>
 /// <param name="Entry">Its row.</param>

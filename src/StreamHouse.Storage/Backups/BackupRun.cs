@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Checkpoints;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Storage.Checkpoints;
 
 namespace StreamHouse.Storage.Backups;
@@ -60,6 +61,7 @@ public sealed class BackupRun(IObjectStore source, Vault vault, Func<Cancellatio
             await vault.Store.EnsureAsync(vault.Files.PartKey(index.Name, number++), part, context.Clock, ct);
             await copies.MoveNextAsync();
         }
+        Invariant.Check(number == index.Parts.Count, "A backup has all parts before its index.");
         await objects.RequireAllAsync(vault.Store, vault.ClusterId, ct);
         return copied;
     }

@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Checkpoints;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Storage.Backups;
 
@@ -34,6 +35,7 @@ internal sealed class ObjectTransfer(NeededObjects needed, Guid clusterId, IObje
                 if (isDue(next))
                 {
                     byte[] buffer = running.Count < atOnce ? GC.AllocateUninitializedArray<byte>(bufferBytes) : await FinishOldestAsync();
+                    Invariant.Check(running.Count < atOnce && next.Bytes < buffer.Length, "Each transfer has a buffer of its own that fits its object.");
                     running.Enqueue((work(next, buffer), buffer, next));
                 }
                 else
@@ -88,6 +90,7 @@ internal sealed class ObjectTransfer(NeededObjects needed, Guid clusterId, IObje
             return loaded with { IsDone = false };
         }
         Memory<byte> original = buffer.AsMemory(0, (int)wanted.Bytes), spare = buffer.AsMemory(original.Length);
+        Invariant.Check(!spare.IsEmpty, "A copy is compared with its original.");
         if (wanted.FoundBytes is not null)
         {
             await target.DeleteAsync(wanted.Key, ct);

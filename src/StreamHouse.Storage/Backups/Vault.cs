@@ -55,8 +55,8 @@ public sealed class Vault(IObjectStore store, Guid clusterId)
         };
     }
 
-    /// <summary>Lists the complete backups, oldest first. A cluster that was restored twice may repeat numbers, so the time decides.</summary>
-    public async Task<List<CheckpointName>> ListAsync(CancellationToken ct) => [.. (await Files.ListAsync(ct)).OrderBy(name => name.TakenAt)];
+    /// <summary>Lists the complete backups, oldest first.</summary>
+    public Task<List<CheckpointName>> ListAsync(CancellationToken ct) => Files.ListByAgeAsync(ct);
 
     /// <summary>Checks a backup's checkpoint and the sizes of its objects. <paramref name="isDeep"/> also checks their checksums.</summary>
     public async Task<(CheckpointName Name, ObjectCount Objects)> VerifyAsync(bool isDeep, RecoveryContext context, CancellationToken ct) =>

@@ -1,6 +1,7 @@
 using StreamHouse.Broker;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Storage.Backups;
 
@@ -51,6 +52,7 @@ internal sealed class VaultLock(Vault vault, bool prunes, RecoveryContext contex
     public async Task KeepAsync(CancellationToken ct)
     {
         RequireFresh();
+        Invariant.Check(_key is not null, "A lock is taken before it is renewed.");
         if (Age >= RenewInterval)
         {
             string former = _key!;

@@ -2,6 +2,7 @@ using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Checkpoints;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Storage.Checkpoints;
 
 namespace StreamHouse.Storage.Backups;
@@ -22,7 +23,14 @@ public sealed class VaultPruning(Vault vault, RecoveryContext context)
     public async Task<PruningReport> RunAsync(int keep, CheckpointName made, CancellationToken ct)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
-        List<CheckpointName> old = [.. (await vault.ListAsync(ct)).Union([made]).OrderBy(name => name.TakenAt).SkipLast(keep).Except([made])];
+        List<CheckpointName> all = await vault.ListAsync(ct);
+
+        // A dry run has stored nothing.
+        all = all.Contains(made) ? all : CheckpointName.Sort(all.Append(made).Select(name => (name, DateTimeOffset.MaxValue)));
+
+        // Two clusters that were restored from one backup repeat numbers. So the backup with the latest time stays too.
+        List<CheckpointName> old = [.. all.SkipLast(keep).Except([made, all.OrderBy(name => name.TakenAt).Last()])];
+        Invariant.Check(!old.Contains(made) && all.Count - old.Count >= Math.Min(keep, all.Count), "Pruning keeps the wanted number of backups.");
         foreach (CheckpointName name in (await vault.ListAsync(ct)).Except(old))
         {
             await RequireReadableAsync(name, withObjects: name == made, ct);

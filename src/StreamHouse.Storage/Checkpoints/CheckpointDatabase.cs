@@ -4,6 +4,7 @@ using SQLitePCL;
 using StreamHouse.Broker.Checkpoints;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.Metadata.Sqlite;
@@ -57,6 +58,7 @@ internal sealed class CheckpointDatabase : IDisposable
                 database.Write(_ => database.Insert(part, key, select));
             }
             database.Write(session => Migrations.Apply(session));
+            Invariant.Check(Migrations.ReadVersion(database.Session) == Migrations.Current, "A loaded checkpoint has the current schema.");
             return database;
         }
         catch

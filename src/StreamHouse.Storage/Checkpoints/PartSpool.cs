@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Compression;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Storage.Metadata;
 
 namespace StreamHouse.Storage.Checkpoints;
@@ -74,6 +75,7 @@ internal sealed class PartSpool : IDisposable
 
     private void ClosePart()
     {
+        Invariant.Check(_spilled.Count == 0 || _first.Count == PartsInMemory, "The parts in memory come before those in the file.");
         if (_first.Count < PartsInMemory)
         {
             _first.Add(_open.WrittenSpan.ToArray());

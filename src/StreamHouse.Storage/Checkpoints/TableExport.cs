@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.Migrating;
 
@@ -74,6 +75,7 @@ internal sealed class TableExport(SnapshotReader read, Guid hold, RecoveryKey? k
         {
             Add(session, Rules, IsOfUser, key, ct);
         }
+        Invariant.Check(_marks is not null, "Each checkpoint has the offsets of the groups.");
         CheckpointContents contents = new(
             Migrations.Current, _rows, CheckpointDatabase.ListTopics(session).Count, ObjectSql.Measure(session).Bytes,
             session.Scalar("""SELECT 1 FROM access_rules WHERE id = 'secret' AND document LIKE '%"hasLogins":true%'""") is not null, key?.Id);

@@ -134,13 +134,15 @@ internal static class HoldSql
         string now = session.Dialect.Now;
         session.Execute($"DELETE FROM holds WHERE {IsPin} AND expires_at < {now}");
         session.Execute($"UPDATE holds SET kind = {Retired}, expires_at = NULL WHERE kind = {Writing} AND expires_at < {now}");
-
-        // After the clock was set back, objects seem to be released before their holds. None of them is due for deletion yet.
-        session.Execute($"UPDATE holds SET began_at = {now} - {LifetimeMs} WHERE began_at > {now}");
+        FollowClock(session);
         return session.ExecuteMany(
             $"UPDATE holds SET kind = {Retired} WHERE number = @number AND NOT EXISTS (SELECT 1 FROM holds WHERE number = @number AND {IsPin})",
             numbers, ["@number"], static (number, values) => values[0] = number);
     }
+
+    // After the clock was set back, objects seem to be released before their holds. None of them is due for deletion yet.
+    public static void FollowClock(SqlSession session) =>
+        session.Execute($"UPDATE holds SET began_at = {session.Dialect.Now} - {LifetimeMs} WHERE began_at > {session.Dialect.Now}");
 
     public static int Stop(SqlSession session, CheckpointMode mode, string reason)
     {

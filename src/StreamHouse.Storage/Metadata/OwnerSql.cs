@@ -92,7 +92,8 @@ internal static class OwnerSql
             SELECT {columns}, id, milestone, identity, lost_changes, timeline, {session.Dialect.Now} - quiet_since, stopped_milestone, take_over,
                    CASE WHEN taker IS NOT NULL AND taker_until > {session.Dialect.Now} THEN 1 ELSE 0 END,
                    (SELECT l.end_offset FROM partition_leases l WHERE l.topic_id = @topic AND l.partition = @partition),
-                   CASE WHEN quiet_since IS NULL OR EXISTS (SELECT 1 FROM sessions WHERE expires_at > {session.Dialect.Now}) THEN 0 ELSE 1 END
+                   CASE WHEN quiet_since IS NULL OR EXISTS (SELECT 1 FROM sessions WHERE expires_at > {session.Dialect.Now}) THEN 0 ELSE 1 END,
+                   {session.Dialect.Now}
               FROM cluster
             """,
             Map, ("@topic", partition?.Topic.Value ?? Guid.Empty), ("@partition", partition?.Partition ?? -1)).SingleOrDefault());
@@ -113,6 +114,7 @@ internal static class OwnerSql
             IsTakingOver = row.Int(12) == 1,
             EndOffset = row.IsNull(13) ? null : row.Long(13),
             IsQuietWithoutServers = row.Int(14) == 1,
+            Now = DateTimeOffset.FromUnixTimeMilliseconds(row.Long(15)),
         };
     }
 }

@@ -3,6 +3,7 @@ using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Repair;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Storage.Backups;
 using StreamHouse.Storage.Checkpoints;
 
@@ -50,6 +51,7 @@ internal sealed class BucketReplay(IObjectStore objects, Guid clusterId, ILogDev
                 await name.UseAsync(all, () => CheckpointDatabase.LoadAsync(files, index, context.Key, context.Clock, ct));
             long ends = RestoreReport.SumOfLogs(tables.Session, "end_offset"), tailed = CountTailed(tables);
             tables.Write(session => RestoredTables.Prepare(session, index, isFleet));
+            Invariant.Check(index.ClusterId == clusterId, "A replay begins with a checkpoint of its own cluster.");
             List<RebuildLoss> losses = await ReplayAsync(tables, ct);
             if (MayBeLive && earlier is null && losses.Count > 0)
             {

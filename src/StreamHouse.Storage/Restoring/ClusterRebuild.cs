@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Checkpoints;
 using StreamHouse.Broker.Ownership;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Storage.Backups;
 using StreamHouse.Storage.Checkpoints;
 
@@ -24,6 +25,7 @@ public sealed class ClusterRebuild(RestoreTarget target, RecoveryContext context
                 {
                     return report;
                 }
+                Invariant.Check(!context.IsDryRun, "A dry run claims no bucket.");
                 await claim.ClaimAsync(tables.Store, known: 0, ct);
                 string note =
                     $"from the checkpoint of {CheckpointName.Format(report.Checkpoint.TakenAt)}, with {report.Losses.Count} losses, by {target.Operator}";

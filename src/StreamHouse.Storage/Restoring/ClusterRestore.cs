@@ -2,7 +2,10 @@ using StreamHouse.Broker.Checkpoints;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Ownership;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Storage.Backups;
+using StreamHouse.Storage.Checkpoints;
+using StreamHouse.Storage.Metadata;
 
 namespace StreamHouse.Storage.Restoring;
 
@@ -25,6 +28,9 @@ public sealed class ClusterRestore(Vault vault, RestoreTarget target, RecoveryCo
             RestoredTables.CutToBackup(session);
             session.Execute("UPDATE recovery SET backup_at = @at", ("@at", backup.Name.TakenAt.ToUnixTimeMilliseconds()));
         });
+        Invariant.Check(
+            CheckpointDatabase.ListTopics(backup.Tables.Session).TrueForAll(topic => topic.Config.IsCleanupPaused),
+            "No restored topic expires records before the operator allows it.");
         return RestoreReport.Of(backup.Name, backup.Index, backup.Tables.Session) with { Objects = backup.Objects.Total };
     }
 
@@ -37,6 +43,7 @@ public sealed class ClusterRestore(Vault vault, RestoreTarget target, RecoveryCo
         {
             return report with { Losses = backup.Objects.ListLosses(backup.Tables) };
         }
+        Invariant.Check(backup.Index.ClusterId == vault.ClusterId, "A restore only writes the backup of its own cluster.");
         target.Open();
         IObjectStore objects = target.Objects;
         await ClusterMarker.VerifyOrCreateAsync(objects, vault.ClusterId, manifestHasObjects: false, allowOtherClusters: false, context.Clock.GetUtcNow(), ct);
@@ -47,6 +54,9 @@ public sealed class ClusterRestore(Vault vault, RestoreTarget target, RecoveryCo
         await backup.Objects.RequireAllAsync(objects, vault.ClusterId, ct);
         report = report with { Losses = backup.Objects.ListLosses(backup.Tables) };
         await claim.ClaimAsync(backup.Tables.Store, backup.HighestNumber, ct);
+        Invariant.Check(
+            ClusterSql.ReadMilestone(backup.Tables.Session) > backup.HighestNumber,
+            "A restored cluster begins an era after those of all its backups.");
         string losses = report.Losses.Count > 0 ? $"with {report.Losses.Count} losses, " : "";
         string note = $"from the backup of {CheckpointName.Format(backup.Name.TakenAt)} in {vault.Store.Location}, {losses}by {target.Operator}";
         backup.Tables.Write(session =>

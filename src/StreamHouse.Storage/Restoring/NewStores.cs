@@ -109,7 +109,7 @@ public sealed class NewStores(string? folder, string? database, IObjectStore? bu
 
     private void InstallFile(SqlSession tables)
     {
-        using SqlSession file = SqliteConnections.OpenForReplacement(Sqlite, TimeProvider.System);
+        using SqlSession file = SqliteConnections.OpenWithoutChecksums(Sqlite, TimeProvider.System);
         try
         {
             ((SqliteConnection)tables.Connection).BackupDatabase((SqliteConnection)file.Connection);

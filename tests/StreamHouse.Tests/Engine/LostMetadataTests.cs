@@ -89,7 +89,7 @@ public class LostMetadataTests
         (Guid cluster, _) = await store.GetOrCreateClusterAsync(Guid.NewGuid(), Ct);
         MilestoneObjects objects = new(cluster, new MemoryObjectStore { FailDelete = _ => true }, NullLogger.Instance);
         OwnerServices services = new(store, objects, Guid.NewGuid(), TimeSpan.FromMinutes(1), PacedClock.Instance, NullLogger.Instance);
-        Milestones milestones = new(services, new OwnerGuard(services, (await store.ReadOwnerAsync(null, Ct))!), lastSeen: null);
+        Milestones milestones = new(services, new OwnerGuard(services, (await store.ReadOwnerAsync(null, Ct))!));
 
         for (int i = 1; i <= 8; i++)
         {

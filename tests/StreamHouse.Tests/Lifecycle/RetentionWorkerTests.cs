@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using StreamHouse.Broker.Clocks;
 using StreamHouse.Broker.Lifecycle;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Partitions;
@@ -59,8 +60,9 @@ public class RetentionWorkerTests
         Directory logs = new(Led(lease, OneMinute, 30));
         DateTimeOffset lastSeen = rig.Clock.GetUtcNow();
         rig.Clock.JumpWallClock(TimeSpan.FromDays(days));
-        RetentionWorker worker = Worker(rig, logs);
-        worker.Expect(lastSeen);
+        TrustedClock clock = new(rig.Clock);
+        clock.Expect(lastSeen, wasSuspected: false);
+        RetentionWorker worker = new(logs, rig.Metadata, rig.Options, clock, rig.Metrics, new Logger<RetentionWorker>(rig.Log));
 
         await worker.RunOnceAsync(LifecycleRig.Ct);
         logs.Told.Count.ShouldBe(waits ? 0 : 1);

@@ -51,6 +51,19 @@ public sealed class PageChecksumTests : IDisposable
     }
 
     [Fact]
+    public async Task A_file_on_which_an_older_release_has_run_in_between_gets_new_checksums()
+    {
+        RunElsewhere("a", $"CREATE TABLE cluster AS SELECT 1 AS milestone; CREATE TABLE membership AS SELECT 1 AS version; {Fill}");
+        await ShouldReadAsync("a");
+
+        RunElsewhere("a", "UPDATE cluster SET milestone = 2; UPDATE membership SET version = 2");
+
+        await ShouldReadAsync("a");
+        Flip("a");
+        ShouldRefuse("a");
+    }
+
+    [Fact]
     public async Task Damage_under_a_running_voter_fails_the_read_and_the_copy_and_is_reported()
     {
         RunElsewhere("a", Fill);

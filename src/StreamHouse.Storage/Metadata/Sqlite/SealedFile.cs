@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Runtime.InteropServices;
 using Microsoft.Data.Sqlite;
+using Microsoft.Win32.SafeHandles;
 using StreamHouse.Contracts;
 
 namespace StreamHouse.Storage.Metadata.Sqlite;
@@ -16,33 +17,21 @@ internal static class SealedFile
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.DataDamaged"/> if a page is damaged.</exception>
     public static SqlSession OpenWriter(SqliteOptions options, TimeProvider clock, Action<Exception> damaged)
     {
-        long unsealed = ChecksumVfs.UnsealedReads;
-        SqlSession writer = SqliteConnections.OpenWriter(options, clock, damaged);
+        SqlSession writer;
         try
         {
-            new SqlTransactions(writer).ReadAlone(RequireSound);
-            if (ChecksumVfs.UnsealedReads == unsealed || writer.Scalar("PRAGMA page_count") <= 1)
-            {
-                return writer;
-            }
-            if (!HasTrailers(writer.Connection))
-            {
-                // Only a new connection shows whether the pages have got their trailers.
-                TryRewrite(writer);
-                writer.Dispose();
-                writer = SqliteConnections.OpenWriter(options, clock, damaged);
-            }
-            if (HasTrailers(writer.Connection))
-            {
-                TryRewrite(writer);
-            }
-            return writer;
+            writer = CheckAndSeal(options, clock);
         }
-        catch
+        catch (BrokerException e) when (e.Code == BrokerErrorCode.DataDamaged)
         {
-            writer.Dispose();
-            throw;
+            if (!TryAdoptChanges(options, clock))
+            {
+                throw;
+            }
+            writer = CheckAndSeal(options, clock);
         }
+        ((SqliteDialect)writer.Dialect).Damaged = damaged;
+        return writer;
     }
 
     /// <summary>Whether the pages have room for checksums. The connection must have read its file, and not have asked for that room since.</summary>
@@ -58,6 +47,70 @@ internal static class SealedFile
         ReserveTrailers(connection);
         Ask(connection, "VACUUM");
         Ask(connection, "PRAGMA wal_checkpoint(TRUNCATE)");
+    }
+
+    private static SqlSession CheckAndSeal(SqliteOptions options, TimeProvider clock)
+    {
+        long unsealed = ChecksumVfs.UnsealedReads;
+        SqlSession writer = SqliteConnections.OpenWriter(options, clock);
+        try
+        {
+            new SqlTransactions(writer).ReadAlone(RequireSound);
+            if (ChecksumVfs.UnsealedReads == unsealed || writer.Scalar("PRAGMA page_count") <= 1)
+            {
+                return writer;
+            }
+            if (!HasTrailers(writer.Connection))
+            {
+                // Only a new connection shows whether the pages have got their trailers.
+                TryRewrite(writer);
+                writer.Dispose();
+                writer = SqliteConnections.OpenWriter(options, clock);
+            }
+            if (HasTrailers(writer.Connection))
+            {
+                TryRewrite(writer);
+            }
+            return writer;
+        }
+        catch
+        {
+            writer.Dispose();
+            throw;
+        }
+    }
+
+    // A release without checksums may have run on the file. Its start changes the one page of each of these tables. A flipped bit harms only one page.
+    private static bool TryAdoptChanges(SqliteOptions options, TimeProvider clock)
+    {
+        try
+        {
+            List<long> pages;
+            using (SqlSession plain = SqliteConnections.OpenWithoutChecksums(options, clock))
+            {
+                pages = plain.Query("SELECT DISTINCT rootpage FROM sqlite_master WHERE name IN ('cluster', 'membership')", static row => row.Long(0));
+            }
+            if (pages.Count < 2 || !pages.TrueForAll(page => HasOldChecksum(options.Path, page)))
+            {
+                return false;
+            }
+            using SqlSession adopted = SqliteConnections.OpenWithoutChecksums(options, clock);
+            RequireSound(adopted);
+            Rewrite(adopted.Connection);
+            return true;
+        }
+        catch (Exception e) when (e is DbException or BrokerException or IOException)
+        {
+            return false;
+        }
+    }
+
+    private static bool HasOldChecksum(string path, long number)
+    {
+        using SafeFileHandle file = File.OpenHandle(path, share: FileShare.ReadWrite);
+        Span<byte> page = stackalloc byte[PageTrailer.PageBytes];
+        return number > 0 && RandomAccess.Read(file, page, (number - 1) * page.Length) == page.Length
+            && PageTrailer.IsSealed(page) && !PageTrailer.Matches(page);
     }
 
     private static bool RequireSound(SqlSession session) =>

@@ -33,9 +33,9 @@ internal static class SqliteConnections
 
     /// <summary>Opens a write connection. It uses a write-ahead log, which is synced before a commit returns.</summary>
     /// <remarks>It seals the pages that it writes, if the file has room for that. A new file has.</remarks>
-    public static SqlSession OpenWriter(SqliteOptions options, TimeProvider clock, Action<Exception>? damaged = null)
+    public static SqlSession OpenWriter(SqliteOptions options, TimeProvider clock)
     {
-        SqlSession plain = OpenWriter(options, clock, ChecksumVfs.Checking, damaged);
+        SqlSession plain = OpenWriter(options, clock, ChecksumVfs.Checking);
         if (!SealedFile.HasTrailers(plain.Connection))
         {
             return plain;
@@ -44,16 +44,16 @@ internal static class SqliteConnections
         // If it closed first, it would move the write-ahead log into the database.
         using (plain)
         {
-            return OpenWriter(options, clock, ChecksumVfs.Sealing, damaged);
+            return OpenWriter(options, clock, ChecksumVfs.Sealing);
         }
     }
 
-    /// <summary>Opens a write connection that replaces all pages by those of another database. The server's start seals them.</summary>
-    public static SqlSession OpenForReplacement(SqliteOptions options, TimeProvider clock) => OpenWriter(options, clock, vfs: null, damaged: null);
+    /// <summary>Opens a write connection that neither checks nor seals. It must write all pages anew. The server's start seals them.</summary>
+    public static SqlSession OpenWithoutChecksums(SqliteOptions options, TimeProvider clock) => OpenWriter(options, clock, vfs: null);
 
-    private static SqlSession OpenWriter(SqliteOptions options, TimeProvider clock, string? vfs, Action<Exception>? damaged)
+    private static SqlSession OpenWriter(SqliteOptions options, TimeProvider clock, string? vfs)
     {
-        SqlSession session = Open(options, clock, SqliteOpenMode.ReadWriteCreate, vfs, damaged);
+        SqlSession session = Open(options, clock, SqliteOpenMode.ReadWriteCreate, vfs, damaged: null);
         return Configured(session, () =>
         {
             if (session.Scalar("PRAGMA page_count") == 0)

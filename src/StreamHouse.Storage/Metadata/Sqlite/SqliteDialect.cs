@@ -26,7 +26,7 @@ internal sealed class SqliteDialect(string source, TimeProvider clock) : SqlDial
     public override string Source { get; } = source;
 
     /// <summary>Learns that the file is damaged.</summary>
-    public Action<Exception>? Damaged { get; init; }
+    public Action<Exception>? Damaged { get; set; }
 
     public override string Now => NowParameter;
 

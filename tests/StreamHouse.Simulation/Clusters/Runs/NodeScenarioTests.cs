@@ -18,5 +18,8 @@ public sealed class NodeScenarioTests
     public void Disks_that_are_replaced_when_the_check_allows_it_lose_nothing() => SharedRuns.ShouldHold(new DisksInTurn().Name, 1);
 
     [Fact]
+    public void The_wrong_clock_of_one_node_deletes_nothing() => SharedRuns.ShouldHold(new OneWrongClock().Name, 1);
+
+    [Fact]
     public void A_PUT_on_a_node_that_has_left_fails_as_transient() => SharedRuns.ShouldHold(new RaftNodes().Name, 96);
 }

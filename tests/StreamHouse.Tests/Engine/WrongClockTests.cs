@@ -1,0 +1,102 @@
+using StreamHouse.Broker.Checkpoints;
+using StreamHouse.Broker.Clocks;
+using StreamHouse.Broker.Lifecycle;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Tests.Objects;
+using StreamHouse.Tests.Support;
+
+namespace StreamHouse.Tests.Engine;
+
+/// <summary>Wrong clocks on one server and in a fleet. The simulation has those of a cluster.</summary>
+public sealed class WrongClockTests
+{
+    private static readonly TimeSpan Month = TimeSpan.FromDays(30);
+    private static readonly LifecycleOptions Often = new() { RetentionInterval = TimeSpan.FromSeconds(1), MilestoneInterval = TimeSpan.FromSeconds(1) };
+
+    [Theory]
+    [InlineData(30 * 24, 0)]
+    [InlineData(0, 20)]
+    public void Restarts_do_not_make_a_suspected_time_trusted(int hoursWhileStopped, int hoursWhileRunning) => OneThread.Simulate(async () =>
+    {
+        ManualTimeProvider clock = OneThread.Clock!;
+        await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with { Lifecycle = Often });
+        rig.Objects.Stored.Clock = clock;
+        TopicDescription topic = await rig.CreateTopicAsync("t", 1, Durability.Object, ("retention.ms", "36000000"));
+        await rig.Append(topic, EngineRig.Batch(["kept"], timestamp: clock.GetUtcNow().ToUnixTimeMilliseconds()));
+        clock.JumpWallClock(TimeSpan.FromHours(hoursWhileRunning));
+        await OneThread.PassAsync(2000);
+
+        foreach (int hours in (int[])[hoursWhileStopped, 0, 0])
+        {
+            await rig.RestartAsync(() =>
+            {
+                clock.JumpWallClock(TimeSpan.FromHours(hours));
+                return Task.CompletedTask;
+            });
+            await OneThread.PassAsync(2000);
+            rig.Status(topic).LogStartOffset.ShouldBe(0);
+        }
+
+        clock.JumpWallClock(-TimeSpan.FromHours(hoursWhileStopped + hoursWhileRunning));
+        await rig.Broker.TopicAdmin.SetConfigAsync(topic.Id, topic.Config.With("retention.ms", "1000"), Ct);
+        await OneThread.PassAsync(2000);
+        rig.Status(topic).LogStartOffset.ShouldBe(1);
+    });
+
+    [Fact]
+    public void A_clock_that_has_gone_back_stamps_nothing_with_a_past_time()
+    {
+        ManualTimeProvider machine = new();
+        TrustedClock clock = new(machine);
+        DateTimeOffset right = machine.GetUtcNow();
+
+        machine.JumpWallClock(-Month);
+
+        (clock.GetUtcNow(), clock.Bound(right - Month).Later, clock.ReadForExpiry()).ShouldBe((right, right, null));
+        machine.Advance(WallClockWatch.SettleTime);
+        clock.GetUtcNow().ShouldBe(machine.GetUtcNow());
+    }
+
+    [Theory]
+    [InlineData(30, 0, 0)]
+    [InlineData(-30, 0, 0)]
+    [InlineData(0, 30, 0)]
+    [InlineData(0, -30, 0)]
+    [InlineData(0, 0, 30)]
+    [InlineData(0, 0, -30)]
+    public void One_of_the_three_clocks_of_a_fleet_neither_expires_early_nor_stamps_too_old(int server, int database, int bucket)
+    {
+        ManualTimeProvider machine = new();
+        DateTimeOffset right = machine.GetUtcNow();
+        machine.JumpWallClock(TimeSpan.FromDays(server));
+        StoreClocks stores = new(machine);
+        TrustedClock clock = new(machine) { Majority = stores.ReadMajority };
+        clock.ReadForExpiry().ShouldBeNull();
+
+        stores.Database.Hear(right.AddDays(database));
+        stores.Bucket.Hear(right.AddDays(bucket));
+
+        (clock.ReadForExpiry(), clock.GetUtcNow()).ShouldBe((right.AddDays(Math.Min(server, 0)), right.AddDays(Math.Max(server, 0))));
+        clock.Bound(right.AddDays(database)).ShouldBe((right.AddDays(Math.Min(server + database, 0)), right.AddDays(Math.Max(database, 0))));
+    }
+
+    [Theory]
+    [InlineData(30)]
+    [InlineData(-30)]
+    public async Task A_backup_with_a_wrong_time_keeps_its_place(int days)
+    {
+        ManualTimeProvider clock = new();
+        MemoryObjectStore store = new() { Clock = clock };
+        CheckpointFiles files = new(store, "backups/");
+        List<CheckpointName> made = [];
+        foreach ((long number, int error) in ((long, int)[])[(1, 0), (2, days), (3, 0), (1_000_000_001, 0)])
+        {
+            clock.Advance(TimeSpan.FromDays(1));
+            made.Add(new(number, clock.GetUtcNow().AddDays(error), "0123abcd"));
+            await store.PutAsync(files.IndexKey($"{made[^1]}"), ["{}"u8.ToArray()], Ct);
+        }
+
+        (await files.ListByAgeAsync(Ct)).ShouldBe(made);
+        made.ShouldAllBe(name => CheckpointName.Choose(made, name.TakenAt) == name);
+    }
+}
