@@ -13,6 +13,7 @@ public sealed class DamagedFolderTests
     [InlineData("bit in the log", "damaged")]
     [InlineData("bit in node.json", "is damaged, or was edited")]
     [InlineData("no log", "was deleted")]
+    [InlineData("bit in metadata.db", "metadata.db is damaged")]
     [InlineData("no metadata.db", "The file was deleted")]
     [InlineData("no node.json", "no node.json")]
     public async Task A_damaged_voter_is_refused_and_returns_as_a_new_node_by_the_advice(string damage, string problem)
@@ -119,6 +120,9 @@ public sealed class DamagedFolderTests
                 break;
             case "bit in node.json":
                 Flip(Path.Combine(folder, "node.json"), bytes => bytes.AsSpan().IndexOf("\"Starts\":"u8) + "\"Starts\":".Length);
+                break;
+            case "bit in metadata.db":
+                Flip(Path.Combine(folder, "metadata.db"), bytes => bytes.AsSpan().IndexOf("orders"u8));
                 break;
             case "no log":
                 Directory.Delete(Path.Combine(folder, "raft"), recursive: true);
