@@ -110,6 +110,7 @@ internal static class KafkaFrontEnd
         handlers.Add(new IncrementalAlterConfigsHandler(broker, options));
         handlers.Add(new DescribeClusterHandler(broker, directory));
         handlers.Add(new DescribeLogDirsHandler(broker, options));
+        handlers.Add(new AlterReplicaLogDirsHandler(broker));
         handlers.Add(new ListConfigResourcesHandler(broker, options));
     }
 
@@ -119,7 +120,7 @@ internal static class KafkaFrontEnd
         handlers.Add(new AlterPartitionReassignmentsHandler(broker, options));
         handlers.Add(new ElectLeadersHandler(broker));
         handlers.Add(new DescribeQuorumHandler(broker.Cluster, nodes, options, clock));
-        handlers.Add(new DescribeProducersHandler(broker));
+        handlers.Add(new DescribeProducersHandler(broker, options));
     }
 
     private static void AddSecurity(KafkaHandlers handlers)

@@ -94,6 +94,9 @@ public enum ApiKey : short
     /// <summary>Replaces all settings of topics and brokers.</summary>
     AlterConfigs = 33,
 
+    /// <summary>Moves replicas to other log directories of their broker.</summary>
+    AlterReplicaLogDirs = 34,
+
     /// <summary>Describes log directories and the size of partitions.</summary>
     DescribeLogDirs = 35,
 

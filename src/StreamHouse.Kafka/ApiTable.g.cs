@@ -36,6 +36,7 @@ internal static class ApiTable
         new(ApiKey.DeleteAcls, 0, 3, 0, 2),
         new(ApiKey.DescribeConfigs, 1, 4, 1, 4),
         new(ApiKey.AlterConfigs, 0, 2, 0, 2),
+        new(ApiKey.AlterReplicaLogDirs, 1, 2, 1, 2),
         new(ApiKey.DescribeLogDirs, 1, 4, 1, 2),
         new(ApiKey.SaslAuthenticate, 0, 2, 0, 2),
         new(ApiKey.CreatePartitions, 0, 3, 0, 2),

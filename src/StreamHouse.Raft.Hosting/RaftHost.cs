@@ -18,6 +18,7 @@ public sealed class RaftHost : IAsyncDisposable
     private readonly IHostLoop _clock;
     private readonly RaftHostOptions _options;
     private readonly Pacemaker _pacemaker;
+    private readonly StallWatch _stalls;
     private readonly LogWriter _writer;
     private readonly NodeIdentity _identity;
     private readonly GroupTable _groups;
@@ -36,6 +37,7 @@ public sealed class RaftHost : IAsyncDisposable
             options = options with { Node = NodeIdentity.NodeOf(identity) };
         }
         (_options, _ports, _pacemaker, _writer) = (options, ports, new(options.Tick), new(log, ports, Fail));
+        _stalls = new(ports.Clock, options.Tick, options.Managed?.Pause ?? default);
         _clock = ports.CreateLoop(HostLoopKind.Clock, Advance);
         Span<byte> disk = stackalloc byte[16];
         ports.FillRandom(disk);
@@ -69,6 +71,10 @@ public sealed class RaftHost : IAsyncDisposable
     internal GroupTable Groups => _groups;
 
     internal PeerNetwork Network => _network;
+
+    /// <summary>Whether a peer's heartbeats are on time, and it has had no reason to suspect this node lately.</summary>
+    internal bool HasJustHeard(NodeId node) =>
+        _stalls.IsSteady && _network.IsReachable(node) && _network.Find(node)?.Liveness.Overdue <= _stalls.Slack;
 
     /// <summary>Recovers the log, opens the port, and begins to connect to the peers.</summary>
     /// <param name="options">The settings of the node.</param>
@@ -153,6 +159,7 @@ public sealed class RaftHost : IAsyncDisposable
         TimeSpan elapsed = _ports.Clock.GetElapsedTime(_advancedAt, now);
         _advancedAt = now;
         (TimeSpan counted, TimeSpan? heartbeat) = _pacemaker.Advance(elapsed, isIdle: AwakeGroups == 0);
+        _stalls.Advance(now, _pacemaker.Delay);
         _network.Advance(counted, heartbeat, isDiskStalled: _writer.WriteDuration > _options.DiskStallTimeout);
         _groups.Tick();
         return _pacemaker.Delay;

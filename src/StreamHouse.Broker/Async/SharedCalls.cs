@@ -1,3 +1,5 @@
+using StreamHouse.Contracts.Threading;
+
 namespace StreamHouse.Broker.Async;
 
 /// <summary>Joins requests into calls, one call at a time. Requests that arrive during a call form the next one. Thread-safe.</summary>
@@ -28,6 +30,7 @@ internal sealed class SharedCalls<TRequest, TResult>(Func<IReadOnlyList<TRequest
 
     private async Task CallAllAsync()
     {
+        await SharedThread.LeaveAsync();
         while (Take() is { Count: > 0 } taken)
         {
             try

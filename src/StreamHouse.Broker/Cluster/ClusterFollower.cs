@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Threading;
 
 namespace StreamHouse.Broker.Cluster;
 
@@ -85,6 +86,7 @@ internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock, s
 
     private async Task TryReadAsync(Func<Task> apply, TaskCompletionSource enough)
     {
+        await SharedThread.LeaveAsync();
         try
         {
             await ReadSoonAsync();
@@ -155,6 +157,7 @@ internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock, s
 
     private async Task ReadAllAsync(TaskCompletionSource<ClusterChanges>? read)
     {
+        await SharedThread.LeaveAsync();
         while (read is not null)
         {
             try

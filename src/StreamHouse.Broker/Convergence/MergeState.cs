@@ -7,7 +7,7 @@ namespace StreamHouse.Broker.Convergence;
 
 /// <summary>
 /// The keys of an active-active partition, as of the end of its log. A merge changes nothing: <see cref="Commit"/> does, once the records have their
-/// offsets. The partition's lock guards the methods. Any thread may use the properties.
+/// offsets. The writer's merge lock guards the methods. Any thread may use the properties and <see cref="Release"/>.
 /// </summary>
 /// <param name="topic">The topic.</param>
 /// <param name="partition">The partition's number.</param>
@@ -32,6 +32,7 @@ internal sealed class MergeState(TopicDescription topic, int partition, long rep
     private long _conflicts;
     private volatile int _tombstones;
     private volatile bool _isOutdated;
+    private volatile bool _isReleased;
 
     /// <summary>Whether a key is deleted, and not forgotten yet.</summary>
     public bool HasTombstones => _tombstones > 0;
@@ -143,7 +144,11 @@ internal sealed class MergeState(TopicDescription topic, int partition, long rep
     }
 
     /// <summary>Stops counting this state. Call it when the partition is closed.</summary>
-    public void Release() => memory.Add(-Interlocked.Exchange(ref _bytes, 0));
+    public void Release()
+    {
+        _isReleased = true;
+        memory.Add(-Interlocked.Exchange(ref _bytes, 0));
+    }
 
     private static long SizeOf(byte[] key, KeyEntry entry) => key.Length + entry.Header.Length + KeyOverheadBytes;
 
@@ -263,5 +268,11 @@ internal sealed class MergeState(TopicDescription topic, int partition, long rep
     {
         Interlocked.Add(ref _bytes, bytes);
         memory.Add(bytes);
+
+        // The partition can close between a batch's offsets and its commit here.
+        if (_isReleased)
+        {
+            Release();
+        }
     }
 }

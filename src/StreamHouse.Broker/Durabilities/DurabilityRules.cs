@@ -48,6 +48,9 @@ internal abstract class DurabilityRules
     /// <summary>Whether this many replicas are in sync, or all that the partition has.</summary>
     public abstract bool HasInSync(int replicasMin);
 
+    /// <summary>Whether a batch is answered now, when it gets its offset. Otherwise its answer waits until it is durable.</summary>
+    public abstract bool AnswersEarly(Acks acks, TopicConfig config);
+
     /// <summary>Asks for the space that <see cref="Write"/> needs.</summary>
     /// <param name="nodeLog">The node log of this process.</param>
     /// <param name="bytes">The size of the batch.</param>

@@ -1,5 +1,6 @@
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Durabilities;
 
@@ -19,6 +20,8 @@ internal sealed class LocalDurability : DurabilityRules
     public override bool IsReplicated => false;
 
     public override bool HasInSync(int replicasMin) => true;
+
+    public override bool AnswersEarly(Acks acks, TopicConfig config) => acks != Acks.All;
 
     public override int BatchBytesMax(NodeLog nodeLog) => nodeLog.BatchBytesMax;
 

@@ -1,5 +1,7 @@
 using StreamHouse.Broker.NodeLogs;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Durabilities;
 
@@ -23,13 +25,25 @@ internal sealed class QuorumDurability(IReplicatedLog? log) : DurabilityRules
 
     public override bool HasInSync(int replicasMin) => log?.HasInSync(replicasMin) ?? false;
 
+    // An election needs only a short stall, and drops all that the majority lacks.
+    public override bool AnswersEarly(Acks acks, TopicConfig config) => acks == Acks.None
+        || ((acks == Acks.Leader || (acks == Acks.LeaderOrMajority && config.HasAsyncWrites)) && log is { HearsMajority: true });
+
     public override NodeLogAdmission Admit(NodeLog nodeLog, int bytes, bool reserve) => log?.Admit() ?? NodeLogAdmission.Closed;
 
-    public override void Write(NodeLog nodeLog, NodeLogEntry batch) => log!.Append(batch);
+    public override void Write(NodeLog nodeLog, NodeLogEntry batch)
+    {
+        Invariant.Check(log is not null, "Only a writer with a Raft log admits a quorum batch.");
+        log.Append(batch);
+    }
 
     public override long UploadableEnd(long highWatermark, long end) => highWatermark;
 
-    public override void Release(NodeLog nodeLog, long group, long endOffset) => log!.MarkTiered(endOffset);
+    public override void Release(NodeLog nodeLog, long group, long endOffset)
+    {
+        Invariant.Check(log is not null, "Only a writer with a Raft log uploads quorum batches.");
+        log.MarkTiered(endOffset);
+    }
 }
 
 /// <summary>A partition's Raft log, as the writer of one epoch uses it. Thread-safe.</summary>
@@ -37,6 +51,9 @@ internal interface IReplicatedLog
 {
     /// <summary>The largest batch that fits into an entry.</summary>
     int BatchBytesMax { get; }
+
+    /// <summary>Whether a majority has just been heard, so that no election seems to be under way.</summary>
+    bool HearsMajority { get; }
 
     /// <summary>See <see cref="DurabilityRules.HasInSync"/>.</summary>
     bool HasInSync(int replicasMin);

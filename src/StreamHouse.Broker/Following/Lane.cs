@@ -101,6 +101,7 @@ internal sealed class Lane<T>(LinkReader<T> reader, IRemoteLog remote, int broke
         bool hasMoved = false;
         using (RemoteFetch fetch = await broker.FetchAsync(reads, FetchBytesMax, wait, services.Buffers, ct))
         {
+            Invariant.Check(fetch.Partitions.Count == asked.Count, "A fetch has one result for each partition.", services.Loops.Latch);
             long receivedAt = services.Clock.GetTimestamp();
             for (int i = 0; i < asked.Count; i++)
             {
@@ -129,6 +130,7 @@ internal sealed class Lane<T>(LinkReader<T> reader, IRemoteLog remote, int broke
         int share = Math.Max(PartitionBytesMin, FetchBytesMax / _members.Count);
         foreach (T follower in _members)
         {
+            Invariant.Check(follower.Target.Partition == follower.Source, "A lane fetches only for followers that it has admitted.");
             ByteRate? rate = follower.Rate;
             if (rate?.Delay is { Ticks: > 0 } delay)
             {

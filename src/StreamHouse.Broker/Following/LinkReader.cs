@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Links;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Mirrors;
 
 namespace StreamHouse.Broker.Following;
@@ -50,7 +51,7 @@ internal sealed class LinkReader<T>(IRemoteLog remote, FollowerCheck<T> check, L
     {
         lock (_lock)
         {
-            List<T> inbox = _inboxes[broker];
+            Invariant.Check(_inboxes.TryGetValue(broker, out List<T>? inbox), "A running lane has an inbox.", services.Loops.Latch);
             List<T> newcomers = [.. inbox];
             inbox.Clear();
             _ = (hasFailed || (isEnding && newcomers.Count == 0)) && _inboxes.Remove(broker);
@@ -115,6 +116,7 @@ internal sealed class LinkReader<T>(IRemoteLog remote, FollowerCheck<T> check, L
         List<int> opened = [];
         foreach (T follower in followers)
         {
+            Invariant.Check(!follower.IsChecked, "A follower is checked again on each connection.", services.Loops.Latch);
             if (Lane<T>.FindLeader(topics, follower.Source, out string? problem) is not { } leader)
             {
                 Return(follower, problem!);

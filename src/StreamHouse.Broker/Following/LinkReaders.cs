@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using StreamHouse.Broker.Links;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Mirrors;
 
 namespace StreamHouse.Broker.Following;
@@ -17,6 +18,7 @@ internal sealed class LinkReaders<T>(FollowerCheck<T> check, LinkServices servic
 
     public void Add(T follower, CancellationToken ct)
     {
+        Invariant.Check(!follower.IsChecked && follower.Failures == 0, "Only a new follower joins a reader.", services.Loops.Latch);
         string link = follower.Report.Link;
         if (!services.Ports.Links.TryGetValue(link, out IRemoteLog? remote))
         {

@@ -4,8 +4,8 @@ using StreamHouse.Records;
 namespace StreamHouse.Broker.Partitions;
 
 /// <summary>
-/// Appends of one partition that wait for space, for producer state, for the check of their transaction or for a schema, in arrival order. The bytes of
-/// all waiting appends of the process are limited, and so is the wait. Not safe for concurrent use: the partition's lock guards it.
+/// Appends of one partition that wait for space, for producer state, for the check of their transaction, for a schema or for their merge, in
+/// arrival order. The bytes of all waiting appends of the process are limited, and so is the wait. The partition's lock guards it.
 /// </summary>
 internal sealed class AppendQueue(PartitionWriter partition, TailMemory memory, AppendTimeouts timeouts, TimeProvider clock)
 {

@@ -1,4 +1,3 @@
-using StreamHouse.Broker.Convergence;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Producers;
 using StreamHouse.Contracts;
@@ -11,6 +10,18 @@ namespace StreamHouse.Broker.Partitions;
 /// <content>Appends to mirrors, sealed topics and active-active topics.</content>
 internal sealed partial class AppendSequencer
 {
+    // The arrival of the next batch, if its merge has found no space.
+    private long? _withoutSpace;
+
+    /// <summary>The merge that the writer has made for a waiting batch, while it sequences its queue.</summary>
+    public LocalMerge? ReadyMerge { get; set; }
+
+    /// <summary>Whether a batch had to wait because it was not merged. The writer resets it.</summary>
+    public bool WantsMerge { get; set; }
+
+    /// <summary>Whether the next batch is merged again, because there was no space for it.</summary>
+    public bool MergeLacksSpace => _withoutSpace is not null;
+
     /// <summary>Sequences a batch that a link has copied, if there is space.</summary>
     /// <exception cref="BrokerException">The batch cannot be stored.</exception>
     public AdmissionOutcome AppendOfLink(BufferSlice batch)
@@ -23,20 +34,6 @@ internal sealed partial class AppendSequencer
             _ = Sequence(new AppendRequest(partition.Partition, batch, Acks.All) { UncompressedBytes = uncompressed }, view.OffsetCount, stamp: null);
         }
         return outcome == AdmissionOutcome.Refused ? throw new BrokerException(refusal.Error, refusal.Message!) : outcome;
-    }
-
-    /// <summary>Does the same with the merged records of another region.</summary>
-    public AdmissionOutcome AppendOfLink(MergedBatch merged)
-    {
-        BufferSlice batch = services.Slabs.Copy(merged.Build(new RecordBatchOptions(), partition.Config));
-        try
-        {
-            return AppendOfLink(batch);
-        }
-        finally
-        {
-            batch.Owner.Release();
-        }
     }
 
     // Null if the batch may go on.
@@ -90,49 +87,36 @@ internal sealed partial class AppendSequencer
         }
     }
 
-    // The batch has passed the check of its sequence. The state changes only if the batch gets its offsets.
+    // The batch has passed the check of its sequence. The writer changes the keys' state only if the batch gets its offsets.
     private bool TryMerge(in AppendRequest request, ProducerStamp? stamp, out Task<AppendResult> answer)
     {
         answer = null!;
-        if (partition.Merges is not { } state)
+        if (ReadyMerge is not { EndOffset: null } merge || merge.Source != request.Batch)
         {
+            WantsMerge = partition.Merges is not null;
+            _withoutSpace = _withoutSpace == request.ArrivedAt ? _withoutSpace : null;
             return false;
         }
-        RecordBatchView view = new(request.Batch.Span);
-        BufferSlice? built = null;
-        try
+        AppendResult refusal = merge.Refusal is { } e ? AppendResult.Refused(e.Code, e.Message) : default;
+        AdmissionOutcome outcome = merge.Built is { } built ? Admit(built.Length, out refusal) : AdmissionOutcome.Refused;
+        _withoutSpace = outcome == AdmissionOutcome.Wait ? request.ArrivedAt : null;
+        switch (outcome)
         {
-            using MergedBatch merged = state.MergeLocal(view, partition.Config, NowMs);
-            RecordBatchOptions options = new()
-            {
-                Codec = view.Codec, ProducerId = view.ProducerId, ProducerEpoch = view.ProducerEpoch, BaseSequence = view.BaseSequence,
-            };
-            built = services.Slabs.Copy(merged.Build(options, partition.Config));
-            AdmissionOutcome outcome = Admit(built.Value.Length, out AppendResult refusal);
-            if (outcome == AdmissionOutcome.Admitted)
-            {
-                answer = Sequence(request with { Batch = built.Value, UncompressedBytes = merged.Bytes }, merged.Count, stamp);
-                state.Commit(merged, log.End);
-            }
-            else if (outcome == AdmissionOutcome.Refused)
-            {
-                throw new BrokerException(refusal.Error, refusal.Message!);
-            }
-            return outcome == AdmissionOutcome.Admitted;
-        }
-        catch (BrokerException e)
-        {
-            services.Metrics.BatchRefused(e.Code);
-            if (e.Code.IsRetriable())
-            {
-                partition.Refused.Add(request.Batch.Span, Refuse(e.Code, e.Message));
-            }
-            answer = Task.FromResult(Refuse(e.Code, e.Message));
-            return true;
-        }
-        finally
-        {
-            built?.Owner.Release();
+            case AdmissionOutcome.Wait:
+                return false;
+            case AdmissionOutcome.Refused:
+                refusal = Refuse(refusal.Error, refusal.Message!);
+                services.Metrics.BatchRefused(refusal.Error);
+                if (refusal.Error.IsRetriable())
+                {
+                    partition.Refused.Add(request.Batch.Span, refusal);
+                }
+                answer = Task.FromResult(refusal);
+                return true;
+            default:
+                answer = Sequence(request with { Batch = merge.Built!.Value, UncompressedBytes = merge.Merged!.Bytes }, merge.Merged.Count, stamp);
+                merge.EndOffset = log.End;
+                return true;
         }
     }
 

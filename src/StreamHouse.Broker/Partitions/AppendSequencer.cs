@@ -302,6 +302,8 @@ internal sealed partial class AppendSequencer(PartitionWriter partition, Partiti
     private Task<AppendResult> Sequence(in AppendRequest request, int count, ProducerStamp? stamp)
     {
         Invariant.Check(stamp is null || producers.Loaded, "A sequence is checked only against the complete state of the producers.", services.Latch);
+        bool isEarly = partition.Durability.AnswersEarly(request.Acks, partition.Config);
+        Invariant.Check(!isEarly || request.Acks != Acks.All, "With acks=all, only a durable batch is acknowledged.", services.Latch);
         long baseOffset = log.End;
         long now = NowMs;
         BufferSlice stored = Store(request.Batch);
@@ -336,14 +338,14 @@ internal sealed partial class AppendSequencer(PartitionWriter partition, Partiti
             ArrivedAt = request.ArrivedAt ?? sequencedAt,
             SequencedAt = sequencedAt,
             SequencedMs = now,
-            IsAnsweredEarly = request.Acks != Acks.All,
+            IsAnsweredEarly = isEarly,
         };
         _inFlight.Enqueue(append);
         if (request.Trace is { } trace && (_unsealedTraces ??= new()).Count < UnsealedTracesMax)
         {
             _unsealedTraces.Enqueue((baseOffset, trace));
         }
-        if (request.Acks != Acks.All)
+        if (isEarly)
         {
             log.AnsweredEarlyEnd = log.End;
         }
@@ -358,7 +360,7 @@ internal sealed partial class AppendSequencer(PartitionWriter partition, Partiti
             partition.ReadyForUpload(partition, stored.Length);
             partition.Watch(append.SequencedAt);
         }
-        return Answer(append, request.Acks);
+        return Answer(append, isEarly);
     }
 
     private void CountSequenced(int records, int bytes)
@@ -378,7 +380,7 @@ internal sealed partial class AppendSequencer(PartitionWriter partition, Partiti
         return batch;
     }
 
-    private static Task<AppendResult> Answer(PendingAppend append, Acks acks) => acks == Acks.All
+    private static Task<AppendResult> Answer(PendingAppend append, bool isEarly) => !isEarly
         ? append.Answer
         : Task.FromResult(append.Acknowledgement with { Durability = AckDurability.Eventual, Timing = append.IsAnsweredEarly ? append : null });
 
@@ -391,7 +393,7 @@ internal sealed partial class AppendSequencer(PartitionWriter partition, Partiti
         {
             if (pending.BaseOffset == originalOffset)
             {
-                return Answer(pending, acks);
+                return Answer(pending, partition.Durability.AnswersEarly(acks, partition.Config));
             }
         }
         return Task.FromResult(Acknowledge(originalOffset, count, -1));

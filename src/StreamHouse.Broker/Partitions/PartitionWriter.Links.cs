@@ -1,4 +1,3 @@
-using StreamHouse.Broker.Convergence;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
@@ -12,9 +11,7 @@ internal sealed partial class PartitionWriter
 {
     private volatile WriteGate _gate;
     private volatile bool _isGateChanging;
-    private volatile MergeState? _merges;
     private long _gateTurn;
-    private long _tombstoneFence;
 
     /// <summary>The gate as it was last stored.</summary>
     public WriteGate Gate => _gate;
@@ -27,12 +24,6 @@ internal sealed partial class PartitionWriter
 
     /// <summary>Whether producers may append, and their batches are stored as they are.</summary>
     public bool IsPlain => TakesProducers && Config.Merge == MergeKind.None;
-
-    /// <summary>The keys of an active-active partition. Null for other partitions, and until <see cref="BeginMerging"/>.</summary>
-    public MergeState? Merges => _merges;
-
-    /// <summary>Tombstones from this offset on must not expire.</summary>
-    public long TombstoneFence => Volatile.Read(ref _tombstoneFence);
 
     /// <summary>Refuses all appends but the markers of open transactions, until <see cref="EndGateChange"/>.</summary>
     public void BeginGateChange()
@@ -77,54 +68,6 @@ internal sealed partial class PartitionWriter
             bool isCopying = _gate == WriteGate.Copying && !_isGateChanging;
             return !isCopying || new RecordBatchView(batch.Span).BaseOffset != _log.End ? AdmissionOutcome.Refused
                 : CheckLink() ?? _sequencer.AppendOfLink(batch);
-        }
-    }
-
-    /// <summary>Merges records of another region, and appends the states that have changed.</summary>
-    /// <param name="records">The records of one batch. If they are admitted, the reader has moved past those that were merged.</param>
-    /// <param name="position">The other region's next offset. It moves with the reader, and earlier records are skipped.</param>
-    /// <param name="hasMore">Whether records are left, because one batch does not hold all states.</param>
-    /// <exception cref="BrokerException">A record is no merged state, or the result cannot be stored.</exception>
-    public AdmissionOutcome AppendMerged(ref RecordReader records, ref long position, out bool hasMore)
-    {
-        hasMore = true;
-        lock (_lock)
-        {
-            if (CheckLink() is { } obstacle)
-            {
-                return obstacle;
-            }
-            RecordReader rest = records;
-            long next = position;
-            using MergedBatch merged = _merges!.MergeRemote(ref rest, ref next, NowMs, out hasMore);
-            if (merged.Count > 0 && _sequencer.AppendOfLink(merged) is not AdmissionOutcome.Admitted and var outcome)
-            {
-                return outcome;
-            }
-            _merges.Commit(merged, _log.End);
-            records = rest;
-            position = next;
-            return AdmissionOutcome.Admitted;
-        }
-    }
-
-    /// <summary>Sequences the appends that have waited for the state of the keys.</summary>
-    public void BeginMerging(MergeState loaded)
-    {
-        lock (_lock)
-        {
-            _merges = loaded;
-        }
-        SequenceWaiting();
-    }
-
-    /// <summary>Lets the tombstones below an offset expire, and forgets their keys.</summary>
-    public void MoveTombstoneFence(long offset)
-    {
-        lock (_lock)
-        {
-            Volatile.Write(ref _tombstoneFence, offset);
-            _merges?.ForgetTombstones(offset);
         }
     }
 

@@ -60,7 +60,10 @@ internal sealed partial class PartitionWriter
                 : Config.Merge != MergeKind.None && Merges is null ? "The state of the partition's keys was not loaded"
                 : "There was no space for the batch";
             AppendResult refusal = _services.Admission.RefuseWaiting($"{what} within {_services.AppendTimeouts.WaitMax.TotalSeconds:0.#} s");
-            for (int refused = _queue.RefuseOverdue(refusal); refused > 0; refused--)
+
+            // A merge always ends. If it counted as a wait, a slow one would be refused at each retry.
+            bool awaitsMerges = _isMerging && !_sequencer.MergeLacksSpace;
+            for (int refused = awaitsMerges ? 0 : _queue.RefuseOverdue(refusal); refused > 0; refused--)
             {
                 _services.Metrics.BatchRefused(refusal.Error);
             }

@@ -1,6 +1,7 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Threading;
 
 namespace StreamHouse.Broker.Partitions;
 
@@ -11,6 +12,7 @@ internal sealed partial class PartitionWriter
     private async Task RecheckAsync(BufferSlice batch, TaskCompletionSource<AppendResult?> recheck)
     {
         batch.Owner.Retain();
+        await SharedThread.LeaveAsync();
         AppendResult? refusal;
         try
         {

@@ -5,6 +5,7 @@ using StreamHouse.Broker.Reading;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
 
@@ -295,6 +296,10 @@ internal sealed partial class PartitionWriter : IReadablePartition
         catch (Exception e)
         {
             Log.AppendFaulted(_services.Logger, Topic, Partition.Partition, e);
+            if (e is BrokenInvariantException)
+            {
+                _services.Latch.Fail(e);
+            }
             string message = $"Unexpected error in the server: {e.Message}";
             if (_log.End != end)
             {
@@ -306,14 +311,17 @@ internal sealed partial class PartitionWriter : IReadablePartition
         }
     }
 
-    private void SequenceWaiting()
+    private void SequenceWaiting(LocalMerge? ready = null)
     {
         bool load;
+        bool merge;
         lock (_lock)
         {
+            (_sequencer.ReadyMerge, _sequencer.WantsMerge) = (ready, false);
+
             // Try again after the registration. Otherwise space that was freed between the first attempt and the registration would stay unused.
             bool isStuck = !SequenceQueue();
-            if (isStuck && !_producers.LoadRequested && !_held)
+            if (isStuck && !_producers.LoadRequested && !_held && !_sequencer.WantsMerge)
             {
                 _queue.AwaitSpace();
                 SequenceQueue();
@@ -323,10 +331,16 @@ internal sealed partial class PartitionWriter : IReadablePartition
                 Watch(since);
             }
             load = _producers.StartLoading();
+            merge = _sequencer.WantsMerge && !_isMerging;
+            (_sequencer.ReadyMerge, _isMerging) = (null, _isMerging || merge);
         }
         if (load)
         {
             _ = LoadProducersForQueueAsync();
+        }
+        if (merge)
+        {
+            _ = MergeWaitingAsync();
         }
     }
 
@@ -350,6 +364,7 @@ internal sealed partial class PartitionWriter : IReadablePartition
 
     private async Task LoadProducersForQueueAsync()
     {
+        await SharedThread.LeaveAsync();
         try
         {
             await EnsureProducersLoadedAsync(CancellationToken.None);

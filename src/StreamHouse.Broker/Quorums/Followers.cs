@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Replicas;
+using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Quorums;
 
@@ -25,6 +26,8 @@ internal sealed class Followers(LocalReplica replica, ReplicaKey me, QuorumServi
     public List<int> Look(ReplicaStatus status, ReplicaSet replicas)
     {
         (_, long start, long end) = replica.Marks;
+        Invariant.Check(status.LeadsTerm != 0, "Only a leader judges its followers.", services.Loops.Latch);
+        Invariant.Check(status.CommitIndex <= status.LastIndex, "A leader has all committed entries.", services.Loops.Latch);
         long now = services.Clock.GetTimestamp();
         _progress = status.Members.ToDictionary(m => m.Key, m => _progress.GetValueOrDefault(m.Key) ?? new Progress
         {

@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Replicas;
+using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Quorums;
 
@@ -9,6 +10,7 @@ internal sealed class LocalReplica(ReplicaLabel label, TimeProvider clock) : IRe
     private readonly Lock _lock = new();
     private readonly ReplicaTail _tail = new();
     private volatile WriterLog? _log;
+    private long _term;
     private long _leadsTerm;
     private volatile bool _isStopped;
 
@@ -83,6 +85,7 @@ internal sealed class LocalReplica(ReplicaLabel label, TimeProvider clock) : IRe
         // A successor's batch can be applied before this replica hears that it no longer leads. It must acknowledge nothing here.
         if (decoded.Kind == TailEntryKind.Batch && _log is { } log && decoded.Epoch == log.Epoch)
         {
+            Invariant.Check(!isApplied || log.IsNext(decoded.Offset), "An applied batch completes its own append.");
             log.OnOutcome(isApplied);
         }
         else if (decoded.Kind == TailEntryKind.Open)
@@ -117,6 +120,8 @@ internal sealed class LocalReplica(ReplicaLabel label, TimeProvider clock) : IRe
 
     public void OnLeadershipChanged(bool leads, long term)
     {
+        Invariant.Check(term >= _term && (term > 0 || !leads), "A replica's term never falls, and a leader has one.");
+        _term = term;
         long next = leads ? term : 0;
         if (Interlocked.Exchange(ref _leadsTerm, next) != next)
         {

@@ -72,6 +72,7 @@ internal sealed class MembershipSteps(LocalReplica replica, ReplicaKey me, Write
     {
         Invariant.Check(voters.Length > 0, "A group always keeps a voter.", services.Loops.Latch);
         Invariant.Check(!voters.Intersect(learners).Any(), "No replica is both a voter and a learner.", services.Loops.Latch);
+        Invariant.Check(!log.IsHandingOver, "The members do not change during a hand-over.", services.Loops.Latch);
         (_proofIndex, _throttledSince) = (null, null);
         return replica.Raft.ChangeMembersAsync(voters, learners, log.Term);
     }

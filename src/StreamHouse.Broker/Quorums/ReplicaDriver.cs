@@ -3,6 +3,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Replicas;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Quorums;
@@ -111,6 +112,8 @@ internal sealed class ReplicaDriver(LocalReplica replica, ReplicaKey me, QuorumS
             _refused = (term, services.Clock.GetTimestamp());
             return RetryDelay;
         }
+        Invariant.Check(lease.Partition == replica.Label.Partition, "A claim takes only its own partition.", services.Loops.Latch);
+        Invariant.Check(_tenure is null, "A replica closes its writer before it opens the next.", services.Loops.Latch);
         await SalvageAsync(lease, term);
         await ProposeOpenAsync(lease, term);
         if (replica.Marks is var marks && marks.Epoch == lease.Epoch && marks.Start > lease.EndOffset)
@@ -166,6 +169,7 @@ internal sealed class ReplicaDriver(LocalReplica replica, ReplicaKey me, QuorumS
         {
             return;
         }
+        Invariant.Check(tail.Count == 0 || tail[^1].Epoch <= lease.Epoch, "A writer inherits no batch of a later epoch.", services.Loops.Latch);
         PartitionWriter writer = services.Led.Open(topic, lease, tail.Select(batch => (batch.Epoch, batch.Batch)), new QuorumDurability(log));
         log.Connect(writer);
 

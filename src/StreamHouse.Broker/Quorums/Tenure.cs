@@ -4,6 +4,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Replicas;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
 
 namespace StreamHouse.Broker.Quorums;
@@ -30,6 +31,7 @@ internal sealed class Tenure
         (Log, Followers) = (new WriterLog(replica, term, taken.Epoch, services), new Followers(replica, me, services));
         _steps = new MembershipSteps(replica, me, Log, Followers, services);
         CountInSync(taken.Replicas!, taken.Replicas!.Lagging);
+        Log.SetOtherVoters(taken.Replicas.Wanted.Where(key => key != me).Select(key => key.Holder));
     }
 
     public WriterLog Log { get; }
@@ -60,7 +62,9 @@ internal sealed class Tenure
         ReplicaSet replicas = row.Replicas!;
         List<int> lagging = Followers.Look(status, replicas);
         CountInSync(replicas, lagging);
+        Log.SetOtherVoters(status.Members.Where(m => m.Votes && m.Key != _me).Select(m => m.Key.Holder));
         PartitionStatus partition = writer.Describe();
+        Invariant.Check(partition.TieredEndOffset <= partition.HighWatermark, "Only committed batches are uploaded.", _services.Loops.Latch);
         bool isTrimmed = Trim(partition.TieredEndOffset);
         ClusterNode? chosen = ReplicaViews.ChooseLeader(_services.Cluster.View, row);
         bool shouldLeave = !_services.Host.CanServe || (chosen is not null && chosen.Session.Holder != _me.Holder);
@@ -72,6 +76,8 @@ internal sealed class Tenure
         MoveStep step = await _steps.TakeAsync(status, replicas, partition);
         if (Report(replicas, lagging, step) is { } report)
         {
+            Invariant.Check(report.Wanted.SequenceEqual(replicas.Wanted), "A leader's report never chooses replicas.", _services.Loops.Latch);
+
             // A session can be in doubt too briefly for the keeper to notice. Nothing else would wake this leader then.
             if (!_services.MayLead())
             {
@@ -99,6 +105,7 @@ internal sealed class Tenure
     // Raft refuses entries during a transfer. Without a repetition, an idle partition would keep its followers' memory.
     private bool Trim(long tieredEnd)
     {
+        Invariant.Check(tieredEnd >= _tieredEnd, "The end of a writer's objects never goes back.", _services.Loops.Latch);
         long start = _replica.Marks.Start;
         if (start < _tieredEnd)
         {
@@ -138,6 +145,7 @@ internal sealed class Tenure
     // The writer holds the appends until the successor has opened. So clients are redirected once, and none gets an unknown outcome.
     private async Task HandOverAsync(PartitionWriter writer, ReplicaKey successor)
     {
+        Invariant.Check(successor != _me && !Log.IsHandingOver, "A leader hands over to one other replica at a time.", _services.Loops.Latch);
         using CancellationTokenSource limit = new(_services.HandOverTimeout, _services.Clock);
         writer.Hold();
         try

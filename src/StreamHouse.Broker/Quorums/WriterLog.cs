@@ -2,6 +2,7 @@ using StreamHouse.Broker.Durabilities;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Quorums;
 
@@ -9,9 +10,13 @@ namespace StreamHouse.Broker.Quorums;
 /// <remarks>The writer calls it under the partition's lock. So it never calls the writer under its own.</remarks>
 internal sealed class WriterLog(LocalReplica replica, long term, long epoch, QuorumServices services) : IReplicatedLog
 {
+    /// <summary>A majority that leaves a batch unconfirmed for longer may follow another leader.</summary>
+    private static readonly TimeSpan UnconfirmedMax = TimeSpan.FromMilliseconds(250);
+
     private readonly Lock _lock = new();
     private readonly Queue<NodeLogEntry> _pending = new();
     private volatile PartitionWriter? _writer;
+    private volatile int[] _otherVoters = [];
     private volatile int _inSync;
     private volatile bool _isHandingOver;
     private volatile bool _hasEnded;
@@ -45,7 +50,29 @@ internal sealed class WriterLog(LocalReplica replica, long term, long epoch, Quo
         }
     }
 
-    public void Connect(PartitionWriter writer) => _writer = writer;
+    public bool HearsMajority
+    {
+        get
+        {
+            int[] others = _otherVoters;
+            int heard = 1;
+            foreach (int holder in others)
+            {
+                heard += services.Host.HasJustHeard(holder) ? 1 : 0;
+            }
+            return heard * 2 > others.Length + 1 && PendingAge < UnconfirmedMax;
+        }
+    }
+
+    public void Connect(PartitionWriter writer)
+    {
+        Invariant.Check(_writer is null, "A log serves one writer.", services.Loops.Latch);
+        Invariant.Check(writer.Epoch == epoch && writer.Group == replica.Label.Group, "A writer has its log's epoch and group.", services.Loops.Latch);
+        _writer = writer;
+    }
+
+    /// <summary>Sets the holders of all voters but this one.</summary>
+    public void SetOtherVoters(IEnumerable<int> holders) => _otherVoters = [.. holders];
 
     public void SetInSync(int inSync, int factor) => _inSync = inSync >= factor ? int.MaxValue : inSync;
 
@@ -59,6 +86,8 @@ internal sealed class WriterLog(LocalReplica replica, long term, long epoch, Quo
 
     public void Append(NodeLogEntry batch)
     {
+        Invariant.Check(batch.Epoch == epoch, "A log proposes only the batches of its own epoch.", services.Loops.Latch);
+        Invariant.Check(batch.Batch.Length <= BatchBytesMax, "An admitted batch fits into an entry.", services.Loops.Latch);
         batch.WriteBeganAt = services.Clock.GetTimestamp();
         lock (_lock)
         {
@@ -72,7 +101,20 @@ internal sealed class WriterLog(LocalReplica replica, long term, long epoch, Quo
         Propose(new TailEntry(TailEntryKind.Batch, epoch, batch.BaseOffset, batch.Batch.Memory));
     }
 
-    public void MarkTiered(long endOffset) => Propose(new TailEntry(TailEntryKind.Tiered, epoch, endOffset));
+    public void MarkTiered(long endOffset)
+    {
+        Invariant.Check(endOffset <= replica.Marks.End, "Objects have only batches that a majority has.", services.Loops.Latch);
+        Propose(new TailEntry(TailEntryKind.Tiered, epoch, endOffset));
+    }
+
+    /// <summary>Whether an applied batch of this epoch is the one that <see cref="OnOutcome"/> would complete.</summary>
+    public bool IsNext(long offset)
+    {
+        lock (_lock)
+        {
+            return !_pending.TryPeek(out NodeLogEntry? oldest) || oldest.BaseOffset == offset;
+        }
+    }
 
     /// <summary>Handles a batch of this epoch that was applied, or that was skipped or refused.</summary>
     public void OnOutcome(bool isApplied)
@@ -145,6 +187,7 @@ internal sealed class PendingBytes(long bytesMax, Action onRoom)
     public void Remove(long bytes)
     {
         long left = Interlocked.Add(ref _bytes, -bytes);
+        Invariant.Check(left >= 0, "Each pending batch leaves the count once.");
         if (left < bytesMax && left + bytes >= bytesMax)
         {
             onRoom();

@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Reading;
@@ -59,6 +60,7 @@ internal sealed class AbortedFinder(IManifestStore manifest, ReadBarrier barrier
 
     private async Task<IReadOnlyList<AbortedTransaction>> ReadStoredAsync(IFetchSource partition, long offset, long end, CancellationToken ct)
     {
+        await SharedThread.LeaveAsync();
         IReadOnlyList<AbortedTransaction> stored = await manifest.ListAbortedAsync(partition.Partition, offset, end, ct);
 
         // Retention may have removed the records since they were read, and their transactions with them.

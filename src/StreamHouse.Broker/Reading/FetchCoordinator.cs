@@ -3,6 +3,7 @@ using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Reading;
@@ -205,6 +206,7 @@ internal sealed class FetchCoordinator(
     private async ValueTask<PartitionFetch> ReadObjectsAsync(
         IFetchSource partition, FetchPartition wanted, PartitionFetch fetch, int bytesMax, bool wholeFirst, ReadLimit time, CancellationToken ct)
     {
+        await SharedThread.LeaveAsync();
         long enough = time.BytesMin - time.BytesBefore;
         int before;
         do

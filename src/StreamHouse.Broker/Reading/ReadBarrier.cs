@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Reading;
@@ -94,6 +95,7 @@ internal sealed class ReadBarrier(ILeaseStore leases, TimeProvider clock, FetchO
 
     private async Task ReadRoundsAsync()
     {
+        await SharedThread.LeaveAsync();
         while (true)
         {
             Round round;

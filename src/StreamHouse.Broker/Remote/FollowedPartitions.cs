@@ -10,6 +10,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Remote;
@@ -144,6 +145,7 @@ internal sealed class FollowedPartitions(
     /// </summary>
     public async Task AskForAnsweredAsync(FollowedPartition partition, OffsetPatience patience)
     {
+        await SharedThread.LeaveAsync();
         if (patience.Left(clock) <= TimeSpan.Zero)
         {
             return;

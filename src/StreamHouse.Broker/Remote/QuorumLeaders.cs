@@ -3,6 +3,7 @@ using StreamHouse.Broker.Cluster;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Remote;
@@ -27,6 +28,7 @@ internal sealed class QuorumLeaders(ILeaderCalls peers, ClusterFollower cluster,
     /// <returns>The answers in the order of the request. Null where no leader has answered, also after a cancellation.</returns>
     public async Task<TailAnswer?[]> ReadAsync(TailRequest request, CancellationToken ct)
     {
+        await SharedThread.LeaveAsync();
         var answers = new TailAnswer?[request.Partitions.Count];
         HashSet<Guid> silent = [];
         for (int retries = 0; ; retries++)
@@ -49,16 +51,20 @@ internal sealed class QuorumLeaders(ILeaderCalls peers, ClusterFollower cluster,
     }
 
     /// <summary>See <see cref="ILeaderCalls.FindOffsetAsync"/>.</summary>
-    public async Task<OffsetAnswer> FindAsync(OffsetQuestion question, CancellationToken ct)
+    public Task<OffsetAnswer> FindAsync(OffsetQuestion question, CancellationToken ct) =>
+        AskLeaderAsync(question.Partition, leader => peers.FindOffsetAsync(leader, question, ct), ct);
+
+    /// <summary>Asks a partition's leader, or its successor.</summary>
+    public async Task<T> AskLeaderAsync<T>(TopicPartition partition, Func<ClusterNode, Task<T>> ask, CancellationToken ct)
     {
         Guid? silent = null;
         for (int retries = 0; ; retries++)
         {
-            if (cluster.View.LeaderOf(question.Partition).Node is { } leader && leader.Incarnation != silent)
+            if (cluster.View.LeaderOf(partition).Node is { } leader && leader.Incarnation != silent)
             {
                 try
                 {
-                    return await peers.FindOffsetAsync(leader, question, ct);
+                    return await ask(leader);
                 }
                 catch (BrokerException e) when (e.Code == BrokerErrorCode.TimedOut || PeerAppend.EndsAttempt(e.Code))
                 {
@@ -68,7 +74,7 @@ internal sealed class QuorumLeaders(ILeaderCalls peers, ClusterFollower cluster,
             ct.ThrowIfCancellationRequested();
             if (retries == RetriesMax || !await FindLeadersAsync(retries))
             {
-                throw NoLeader(question.Partition);
+                throw NoLeader(partition);
             }
         }
     }

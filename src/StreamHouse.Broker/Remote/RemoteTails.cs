@@ -67,6 +67,10 @@ internal sealed class RemoteTails(QuorumLeaders leaders, BufferPool buffers) : I
         return new EpochEnd(end.LeaderEpoch, end.Offset);
     }
 
+    /// <summary>See <see cref="IPartitions.ListProducersAsFollowerAsync"/>.</summary>
+    public Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(TopicPartition partition, IPeerCalls peers, CancellationToken ct) =>
+        leaders.AskLeaderAsync(partition, leader => peers.ListProducersAsync(leader, partition, ct), ct);
+
     // The marks suffice at the end, and for records in objects. But an abort marker in the tail can concern those, and the metadata lacks it.
     private static bool Suffices(PartitionStatus known, long offset, IsolationLevel isolation) => isolation == IsolationLevel.ReadCommitted
         ? offset >= known.LastStableOffset || (offset < known.TieredEndOffset && known.AbortedEndOffset <= known.TieredEndOffset)

@@ -36,6 +36,9 @@ public interface IReplicaHost
     /// <summary>What the heartbeats of another holder say.</summary>
     PeerState StateOf(int holder);
 
+    /// <summary>Whether another holder's heartbeats are on time, and this process has not stalled lately. Reads memory only.</summary>
+    bool HasJustHeard(int holder) => StateOf(holder) != PeerState.Down;
+
     /// <summary>Runs a stored replica, or creates one. A new one replaces its group's tombstone.</summary>
     /// <param name="founders">The first voters, of which the first should lead. Empty for a replica that joins. A stored one ignores it.</param>
     IReplica Run(ReplicaLabel label, IReadOnlyList<ReplicaKey> founders, IReplicaMachine machine);

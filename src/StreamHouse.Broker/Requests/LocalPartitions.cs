@@ -20,6 +20,7 @@ internal sealed class LocalPartitions(
     : StoredPartitions(clusterId, agentGroup, ports, catalog, markers), IPartitions
 {
     private readonly LogStarts _logStarts = new(ports.Metadata);
+    private readonly IPeerCalls? _peers = ports.PeerCalls;
     private bool _stopping;
 
     /// <summary>Refuses all further appends.</summary>
@@ -107,6 +108,10 @@ internal sealed class LocalPartitions(
 
     public Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(TopicPartition partition, CancellationToken ct) =>
         StorageFaults.TranslateAsync(() => RequireLed(partition).ListProducersAsync(ct));
+
+    public Task<IReadOnlyList<ProducerEntry>> ListProducersAsFollowerAsync(TopicPartition partition, CancellationToken ct) =>
+        followerReads?.FindFollowed(partition) is null
+            ? ListProducersAsync(partition, ct) : StorageFaults.TranslateAsync(() => followerReads.Tails.ListProducersAsync(partition, _peers!, ct));
 
     public Task<long> DeleteRecordsAsync(TopicPartition partition, long offset, CancellationToken ct) => StorageFaults.TranslateAsync(() =>
     {

@@ -99,9 +99,7 @@ public sealed class ClusterSettings
                     continue;
                 }
                 throw new BrokerException(
-                    BrokerErrorCode.InvalidRequest,
-                    $"'{name}' cannot be changed for all servers at once. Change the configuration of each server and restart it. "
-                    + $"Settings of the whole cluster are: {string.Join(", ", Known.Keys)}.");
+                    BrokerErrorCode.InvalidRequest, $"'{name}' cannot be changed for all servers at once. {BrokerSettingAdvice.For(name)}");
             }
             checkedChanges[name] = value is null ? null
                 : Normalize(name, value.Trim()) ?? throw new BrokerException(BrokerErrorCode.InvalidConfig, $"{name} cannot be '{value}'. {description}");

@@ -1,10 +1,12 @@
 using Microsoft.Extensions.Logging;
+using StreamHouse.Contracts.Threading;
 
 namespace StreamHouse.Contracts.Diagnostics;
 
 /// <summary>
 /// Runs background loops. None ends unseen: an exception is logged and counted. Then the loop restarts, or the process ends. A loop may restart if it
-/// begins each pass with stored or checked state. Otherwise it could lose or repeat work, so the process must end.
+/// begins each pass with stored or checked state. Otherwise it could lose or repeat work, so the process must end. No loop runs on a
+/// <see cref="SharedThread"/>, even if a request starts it there.
 /// </summary>
 /// <remarks>
 /// Three kinds of tasks do not need this class: those that pass every exception to a waiting caller (loads of the caches, the read barrier), those
@@ -27,6 +29,7 @@ public sealed class BackgroundLoops(Action<BackgroundLoop> count, TimeProvider c
     public async Task RunAsync(BackgroundLoop loop, Func<CancellationToken, Task> run, CancellationToken ct)
     {
         ArgumentNullException.ThrowIfNull(run);
+        await SharedThread.LeaveAsync();
         while (!ct.IsCancellationRequested)
         {
             try
@@ -85,6 +88,7 @@ public sealed class BackgroundLoops(Action<BackgroundLoop> count, TimeProvider c
     {
         ArgumentNullException.ThrowIfNull(work);
         ArgumentNullException.ThrowIfNull(fail);
+        await SharedThread.LeaveAsync();
         try
         {
             await work();

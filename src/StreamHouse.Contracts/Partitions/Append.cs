@@ -9,8 +9,14 @@ public enum Acks
     /// <summary>The front end sends no answer. The result still says whether the batch was sequenced or refused.</summary>
     None = 0,
 
-    /// <summary>Once the leader has sequenced the batch in memory.</summary>
+    /// <summary>Once the leader has sequenced the batch in memory. A quorum leader that has not just heard its majority waits for it.</summary>
     Leader = 1,
+
+    /// <summary>
+    /// Kafka's acks=1, which is the default of some clients. A quorum topic answers once its majority has the batch, but ignores
+    /// min.insync.replicas. With <see cref="TopicConfig.HasAsyncWrites"/>, and for other topics, it equals <see cref="Leader"/>.
+    /// </summary>
+    LeaderOrMajority = 2,
 
     /// <summary>Once the batch is as durable as the topic promises.</summary>
     All = -1,

@@ -79,6 +79,10 @@ public interface IPartitions
     /// <summary>Lists the idempotent producers that a partition remembers, with their last batches.</summary>
     Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(TopicPartition partition, CancellationToken ct);
 
+    /// <summary>Like <see cref="ListProducersAsync"/>, but asks the leader if that is another server.</summary>
+    Task<IReadOnlyList<ProducerEntry>> ListProducersAsFollowerAsync(TopicPartition partition, CancellationToken ct) =>
+        ListProducersAsync(partition, ct);
+
     /// <summary>
     /// Moves a partition's log start forward to <paramref name="offset"/>, or to the high watermark if it is -1. Returns the new log start.
     /// </summary>

@@ -38,6 +38,9 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
     /// <summary>The name of <see cref="Partitioner"/>.</summary>
     public const string PartitionerName = "streamhouse.partitioner";
 
+    /// <summary>The name of the setting <see cref="HasAsyncWrites"/>.</summary>
+    public const string AsyncWritesName = "streamhouse.async.writes";
+
     /// <summary>The name of the setting <see cref="IsCleanupPaused"/>.</summary>
     public const string CleanupPausedName = "streamhouse.cleanup.paused";
 
@@ -60,6 +63,7 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
         Overrides = overrides;
         CleanupPolicy = PolicyOf(this["cleanup.policy"]);
         AgentGroup = this[AgentGroupName];
+        HasAsyncWrites = this[AsyncWritesName] == "true";
         IsCleanupPaused = this[CleanupPausedName] == "true";
         IsSealed = this[SealedName] == "true";
         Merge = Enum.Parse<MergeKind>(this[MergeName], ignoreCase: true);
@@ -102,6 +106,9 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
 
     /// <summary><c>streamhouse.agent.group</c>: the group of servers that leads the partitions. Empty for the default group.</summary>
     public string AgentGroup { get; }
+
+    /// <summary><c>streamhouse.async.writes</c>: whether a quorum topic answers Kafka's acks=1 before its majority has the batch.</summary>
+    public bool HasAsyncWrites { get; }
 
     /// <summary><c>streamhouse.cleanup.paused</c>: whether retention and compaction leave the topic alone.</summary>
     public bool IsCleanupPaused { get; }

@@ -117,6 +117,8 @@ public static class TopicSettings
             Min = 1, BrokerName = "log.roll.ms",
         },
         new("streamhouse.agent.group", Text, "", "The Cluster:AgentGroup of the server that created the topic. A fleet refuses to change it."),
+        new("streamhouse.async.writes", Flag, "false",
+            "A quorum topic answers Kafka's acks=1 before a majority has the batch. A failover can lose it."),
         new("streamhouse.cleanup.paused", Flag, "false", "Stops retention and compaction. Restored topics and branches begin with true."),
         SchemaDemand.PayloadSetting("key"),
         new("streamhouse.merge", Text, "none", "How an active-active topic resolves concurrent writes. It cannot be changed.")

@@ -82,12 +82,10 @@ internal static class ConfigResource
         {
             ILookup<bool, KeyValuePair<string, string?>> areThrottles =
                 changes.ToLookup(c => MoveThrottles.Names.Contains(c.Key) && cluster.HasHolders());
-            if (areThrottles[false].Any(c => c.Value is not null))
+            if (areThrottles[false].FirstOrDefault(c => c.Value is not null).Key is { } setting)
             {
                 throw new BrokerException(
-                    BrokerErrorCode.InvalidRequest,
-                    "The settings of one broker cannot be changed at runtime. Change the server's configuration and restart it. "
-                    + "'streamhouse --settings' lists all settings. To change a setting of all brokers at once, name no broker.");
+                    BrokerErrorCode.InvalidRequest, $"'{setting}' of one broker cannot be changed at runtime. {BrokerSettingAdvice.For(setting)}");
             }
             changes = [.. areThrottles[true].Select(c => KeyValuePair.Create(MoveThrottles.RowOf(nodeId, c.Key), c.Value))];
             if (changes.Count == 0)
@@ -162,6 +160,7 @@ internal static class ConfigResource
             return false;
         }
         return name == nodeId.ToString(CultureInfo.InvariantCulture)
-            ? true : throw new BrokerException(BrokerErrorCode.InvalidRequest, $"There is no broker '{name}'; the only one is {nodeId}.");
+            ? true : throw new BrokerException(
+                BrokerErrorCode.InvalidRequest, $"This is broker {nodeId}, not '{name}'. Send the request to the broker that it names.");
     }
 }

@@ -53,11 +53,11 @@ internal sealed class EventLoop : IDisposable
     public static bool IsCurrent => _current is not null;
 
     /// <summary>Whether other connections wait for the current thread, because it belongs to a loop or syncs the node log.</summary>
-    public static bool IsShared => IsCurrent || SyncingThread.IsCurrent;
+    public static bool IsShared => SharedThread.IsCurrent;
 
     /// <summary>
     /// From here on the awaits of an asynchronous method resume on this thread if it belongs to a loop. The caller gets its own context back. Tasks
-    /// started meanwhile also return to the loop for their whole life, so none of their steps may take long.
+    /// started meanwhile also return to the loop, until they call <see cref="SharedThread.LeaveAsync"/>.
     /// </summary>
     public static void Stay()
     {
@@ -82,8 +82,7 @@ internal sealed class EventLoop : IDisposable
     public EnterAwaiter EnterAsync() => new(this);
 
     /// <summary>Resumes on a pool thread if <see cref="IsShared"/> is true.</summary>
-    public static ConfiguredTaskAwaitable LeaveAsync() =>
-        Task.CompletedTask.ConfigureAwait(IsShared ? ConfigureAwaitOptions.ForceYielding : ConfigureAwaitOptions.None);
+    public static ConfiguredTaskAwaitable LeaveAsync() => SharedThread.LeaveAsync();
 
     /// <summary>Starts watching a socket.</summary>
     /// <param name="socket">The socket.</param>
@@ -174,6 +173,7 @@ internal sealed class EventLoop : IDisposable
     private void Run()
     {
         _current = this;
+        SharedThread.MarkLoop(true);
         byte[] changes = GC.AllocateArray<byte>(ChangesBytes, pinned: true);
         while (!_stopping)
         {

@@ -2,6 +2,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Kafka.Dispatch;
+using StreamHouse.FrontEnds.Kafka.Metadata;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Services.Routing;
@@ -10,7 +11,8 @@ using StreamHouse.Services.Security.Rights;
 namespace StreamHouse.FrontEnds.Kafka.Producers;
 
 /// <summary>Lists the idempotent producers that partitions remember, each with its last batch and its open transaction.</summary>
-internal sealed class DescribeProducersHandler(IBroker broker) : IKafkaHandler<DescribeProducersRequest, DescribeProducersResponse>
+internal sealed class DescribeProducersHandler(IBroker broker, KafkaOptions options)
+    : IKafkaHandler<DescribeProducersRequest, DescribeProducersResponse>
 {
     public async ValueTask<DescribeProducersResponse> HandleAsync(DescribeProducersRequest request, KafkaCall call)
     {
@@ -47,7 +49,12 @@ internal sealed class DescribeProducersHandler(IBroker broker) : IKafkaHandler<D
         {
             TopicName.ThrowIfInvalid(topic);
             call.Caller.Demand(Right.Consume, topic);
-            producers = await broker.Partitions.ListProducersAsync(new(broker.RequireTopic(topic).Id, partition), call.Client.Closed);
+            TopicPartition asked = new(broker.RequireTopic(topic).Id, partition);
+
+            // kafka-transactions asks one broker about all its replicas, and ends at the first error.
+            producers = await (broker.Cluster.View.HasReplica(asked, options.NodeId)
+                ? broker.Partitions.ListProducersAsFollowerAsync(asked, call.Client.Closed)
+                : broker.Partitions.ListProducersAsync(asked, call.Client.Closed));
         });
         return new DescribeProducersResponse.Partition
         {

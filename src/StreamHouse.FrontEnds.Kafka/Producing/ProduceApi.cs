@@ -171,9 +171,10 @@ internal sealed class ProduceApi(IBroker broker, BrokerDirectory directory, Fron
                     zones.Received(found.Id, clientZone, bytes);
                     TopicPartition target = new(found.Id, partition.Index);
                     BufferSlice batch = frame.Bytes.Slice(frame.BodyAt + partition.RecordsPosition, bytes);
+                    Acks acks = request.Acks == 1 ? Acks.LeaderOrMajority : (Acks)request.Acks;
                     reply.Wait(next++, target, found.Splits is null
-                        ? produce.Append(partition.Index, batch, (Acks)request.Acks)
-                        : _splits.Append(frame.Client, produce, partition.Index, batch, (Acks)request.Acks, request.TimeoutMs));
+                        ? produce.Append(partition.Index, batch, acks)
+                        : _splits.Append(frame.Client, produce, partition.Index, batch, acks, request.TimeoutMs));
                 }
             }
         }

@@ -27,10 +27,6 @@ internal sealed class EndTxnHandler(IBroker broker) : IKafkaHandler<EndTxnReques
                 bumpsEpoch: call.Version >= BumpVersion, call.Client.Closed);
             return new EndTxnResponse { ProducerId = next.Id, ProducerEpoch = next.Epoch };
         }
-        catch (BrokerException e) when (e.Code == BrokerErrorCode.InvalidProducerEpoch && request.Committed && call.Version >= BumpVersion)
-        {
-            return Refuse(request, await ExplainEndedEpochAsync(request.TransactionalId, call), e.Message);
-        }
         catch (BrokerException e)
         {
             return Refuse(request, TransactionErrors.Of(e.Code, call.Version >= FencedVersion), e.Message);
@@ -38,19 +34,4 @@ internal sealed class EndTxnHandler(IBroker broker) : IKafkaHandler<EndTxnReques
     }
 
     public EndTxnResponse Refuse(EndTxnRequest request, KafkaErrorCode error, string message) => new() { ErrorCode = error };
-
-    // If an abort has ended the epoch, no other producer has the id. The commit is refused, but the producer may still abort and continue.
-    private async Task<KafkaErrorCode> ExplainEndedEpochAsync(string transactionalId, KafkaCall call)
-    {
-        try
-        {
-            TransactionDescription? found = await broker.Transactions.DescribeAsync(transactionalId, call.Client.Closed);
-            return found?.State is TransactionState.PrepareAbort or TransactionState.CompleteAbort
-                ? KafkaErrorCode.InvalidTxnState : KafkaErrorCode.ProducerFenced;
-        }
-        catch (BrokerException e)
-        {
-            return TransactionErrors.Of(e.Code, knowsFenced: true);
-        }
-    }
 }

@@ -16,6 +16,8 @@ internal sealed class PeerLiveness(TimeSpan tick, Action changed, TimeSpan pause
 
     private readonly Lock _lock = new();
     private readonly PhiAccrual _accrual = new();
+    private TimeProvider? _clock;
+    private long _heartbeatAt;
     private TimeSpan _interval;
     private TimeSpan _silence;
     private TimeSpan _lateness;
@@ -29,7 +31,26 @@ internal sealed class PeerLiveness(TimeSpan tick, Action changed, TimeSpan pause
     /// <summary>Whether there is evidence against the peer. A peer that has just been added is neither alive nor down.</summary>
     public bool IsDown => _isKnown && !_isAlive;
 
+    /// <summary>How late the next heartbeat is by the clock, which is finer than the ticks of an idle node. Null without a clock.</summary>
+    public TimeSpan? Overdue
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _clock?.GetElapsedTime(_heartbeatAt) - _interval;
+            }
+        }
+    }
+
     private double Phi => _accrual.PhiOf(_silence - _interval - (2 * _lateness > pause ? 2 * _lateness : pause), _interval);
+
+    /// <summary>Sets the clock of <see cref="Overdue"/>. Suspicion never reads it.</summary>
+    public PeerLiveness TimedBy(TimeProvider clock)
+    {
+        _clock = clock;
+        return this;
+    }
 
     /// <summary>Any frame counts as a sign of life, because a heartbeat can wait behind other messages.</summary>
     public void OnFrame() => _wasHeard = true;
@@ -44,6 +65,7 @@ internal sealed class PeerLiveness(TimeSpan tick, Action changed, TimeSpan pause
             }
             EndSilence();
             (_interval, _wasHeard) = (TimeSpan.FromMilliseconds(heartbeat.NextMilliseconds), true);
+            _heartbeatAt = _clock?.GetTimestamp() ?? 0;
             Set(heartbeat.IsAble);
             _isKnown = true;
         }

@@ -15,7 +15,7 @@ internal sealed class Peer(EndPoint address, Greeting greeting, IHostPorts ports
 
     public IPeerLink Bulk { get; } = ports.CreateLink(address, Lane.Bulk, greeting, events);
 
-    public PeerLiveness Liveness => liveness;
+    public PeerLiveness Liveness { get; } = liveness.TimedBy(ports.Clock);
 
     public EndPoint Address => address;
 

@@ -86,6 +86,8 @@ internal sealed class RaftReplicaHost(HolderOptions options, HolderPorts ports) 
     public PeerState StateOf(int holder) =>
         _host?.Network.Find(new(holder)) is not { Liveness.IsAlive: true } peer ? PeerState.Down : peer.CanServe ? PeerState.Serves : PeerState.Votes;
 
+    public bool HasJustHeard(int holder) => _host?.HasJustHeard(new(holder)) == true;
+
     public IReplica Run(ReplicaLabel label, IReadOnlyList<ReplicaKey> founders, IReplicaMachine machine)
     {
         try

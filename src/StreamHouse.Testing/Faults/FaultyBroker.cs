@@ -76,6 +76,9 @@ internal sealed class FaultyBroker(IBroker broker, AppendFaults faults) : IBroke
     public Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(TopicPartition partition, CancellationToken ct) =>
         broker.Partitions.ListProducersAsync(partition, ct);
 
+    public Task<IReadOnlyList<ProducerEntry>> ListProducersAsFollowerAsync(TopicPartition partition, CancellationToken ct) =>
+        broker.Partitions.ListProducersAsFollowerAsync(partition, ct);
+
     public Task<long> DeleteRecordsAsync(TopicPartition partition, long offset, CancellationToken ct) =>
         broker.Partitions.DeleteRecordsAsync(partition, offset, ct);
 

@@ -21,6 +21,9 @@ internal sealed record ProducerPlan
     /// <summary>Whether it sends half of its batches with acks=all instead of <see cref="Acks"/>. All of them must stay in order.</summary>
     public bool MixesAcks { get; init; }
 
+    /// <summary>Whether only durable batches may be acknowledged, whatever <see cref="Acks"/> is.</summary>
+    public bool NeedsDurable { get; init; }
+
     /// <summary>The client that an idempotent producer behaves like. Null for a random one.</summary>
     public ProducerClient? Client { get; init; }
 
@@ -224,8 +227,13 @@ internal sealed class ProducerActor(SimWorld world, LogModel model, string name,
         _epoch = result.LeaderEpoch;
         World.Kernel.Trace.Add(Name, $"batch {sent.Batch.Sequence} acknowledged at {result.BaseOffset}, epoch {result.LeaderEpoch}");
         PartitionModel log = model[partition];
-        if (sent.Acks != Acks.All)
+        if (sent.Acks != Acks.All && result.Durability == AckDurability.Eventual)
         {
+            if (plan.NeedsDurable)
+            {
+                throw new InvariantException($"{Name} got an acknowledgement from {partition} for a batch that is not durable.");
+            }
+
             // The batch has only been sequenced. It may still be lost, and readers see it later.
             log.Weak.Add(new WeakAppend(sent.Batch.Hashes, result.LeaderEpoch, result.BaseOffset));
             log.Appends.Add(new AppendOperation(sent.Batch.Hashes[0], sent.Batch.Hashes.Length, sent.Began, null, -1));

@@ -50,6 +50,8 @@ internal sealed class FaultyReplicaHost(IReplicaHost host, SimProcess process) :
 
     public PeerState StateOf(int holder) => host.StateOf(holder);
 
+    public bool HasJustHeard(int holder) => host.HasJustHeard(holder);
+
     public IReplica Run(ReplicaLabel label, IReadOnlyList<ReplicaKey> founders, IReplicaMachine machine) =>
         new Replica(this, Replicas[label.Group] = host.Run(label, founders, new Machine(this, label.Group, machine)), machine);
 

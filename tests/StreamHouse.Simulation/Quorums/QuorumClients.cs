@@ -61,7 +61,8 @@ internal sealed class QuorumClients(SimRun run, QuorumFleet fleet, bool isShelte
             IsSheltered = isSheltered,
         };
         Add(new ProducerActor(run.World, run.Model, $"{p}.p", partition, plan), partition);
-        plan = plan with { Idempotent = false, InFlightMax = 2, Acks = run.Random.Chance(0.5) ? Acks.Leader : Acks.All };
+        Acks acks = run.Random.Chance(0.5) ? Acks.Leader : p % 2 == 0 ? Acks.LeaderOrMajority : Acks.All;
+        plan = plan with { Idempotent = false, InFlightMax = 2, Acks = acks, NeedsDurable = acks != Acks.Leader };
         Add(new ProducerActor(run.World, run.Model, $"{p}.plain", partition, plan), partition);
         ReadConsistency level = run.Random.Pick(Enum.GetValues<ReadConsistency>());
         bool asFollower = level != ReadConsistency.Linearizable;

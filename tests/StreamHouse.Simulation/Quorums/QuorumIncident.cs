@@ -24,6 +24,7 @@ internal sealed class QuorumIncident(string name, int agents, Func<QuorumScript,
         new QuorumIncident("refused entries", 3, RefusedEntriesAsync),
         new QuorumIncident("slow followers", 3, SlowFollowersAsync),
         new QuorumIncident("unaware leader", 3, UnawareLeaderAsync) { Tick = TimeSpan.FromMilliseconds(5) },
+        new QuorumIncident("short stall", 3, ShortStallAsync) { Tick = TimeSpan.FromMilliseconds(5) },
         new QuorumIncident("two epochs", 3, TwoEpochsAsync),
         new QuorumIncident("large batches", 3, LargeBatchesAsync),
         new QuorumIncident("unable leader", 3, UnableLeaderAsync),
@@ -111,6 +112,38 @@ internal sealed class QuorumIncident(string name, int agents, Func<QuorumScript,
         s.Run.World.Database.Links[first.Process.Name] = BrokenLink.Refuses;
         s.Fleet.Cluster.Wires.Heal();
         await lost;
+    }
+
+    // Batches with acks=1 wait in the sockets of a stalled leader, while its followers elect another. Later a leader loses its followers.
+    private static async Task ShortStallAsync(QuorumScript s)
+    {
+        await s.SendAsync(s.Leader, acks: Acks.LeaderOrMajority);
+        Require(s.AnsweredEarly == 0, "Kafka's acks=1 has not waited for the majority.");
+        TopicConfigChange change = new(TopicConfig.AsyncWritesName, TopicConfigOperation.Set, "true");
+        await s.Fleet.AskAsync(b => b.TopicAdmin.ChangeConfigAsync(s.Partition.Topic, [change], CancellationToken.None));
+        await s.WaitAsync(2);
+        await s.SendAsync(s.Leader, acks: Acks.LeaderOrMajority);
+        await s.SendAsync(s.Leader, acks: Acks.Leader);
+        Require(s.AnsweredEarly == 2, "A leader that hears its majority has not answered asynchronous writes at once.");
+
+        await s.WaitAsync(0.1);
+        SimMachine first = s.Leader;
+        first.Process.Pause();
+        Task[] waiting = [s.SendAsync(first, acks: Acks.LeaderOrMajority), s.SendAsync(first, acks: Acks.Leader)];
+        await s.AwaitLeaderAsync(except: first);
+        await s.AppendAsync();
+        first.Process.Resume();
+        await waiting[0];
+        await waiting[1];
+        Require(s.AnsweredEarly == 2, "A deposed leader has answered from its memory after a stall.");
+
+        await s.WaitAsync(3);
+        await s.Fleet.SettleAsync();
+        SimMachine second = s.Leader;
+        s.Fleet.Cluster.Wires.Isolate(second, TimeSpan.FromSeconds(2));
+        await s.WaitAsync(0.4);
+        await s.SendAsync(second, acks: Acks.Leader);
+        Require(s.AnsweredEarly == 2, "A leader that hears no follower has answered from its memory.");
     }
 
     // The Open of a new epoch trims a tail that keeps a batch of the old one. Then two replicas start from that snapshot.

@@ -24,6 +24,9 @@ internal sealed class QuorumScript(SimRun run, QuorumFleet fleet, TopicPartition
 
     public Lease Row => run.World.Database.Store.ReadLeasesAsync([partition], CancellationToken.None).GetAwaiter().GetResult()[0];
 
+    /// <summary>The batches that were acknowledged before they were durable.</summary>
+    public int AnsweredEarly { get; private set; }
+
     public SimMachine Leader => fleet.LeaderOf(partition)!;
 
     public static async Task<QuorumScript> CreateAsync(SimRun run, QuorumFleet fleet, string topic, IEnumerable<SimMachine> holders)
@@ -58,7 +61,9 @@ internal sealed class QuorumScript(SimRun run, QuorumFleet fleet, TopicPartition
         }
         foreach ((MadeBatch batch, AppendResult result) in made.Zip(results))
         {
-            bool isDurable = result.Error == BrokerErrorCode.None && acks == Acks.All && !mayBeLost;
+            bool isEarly = result is { Error: BrokerErrorCode.None, Durability: AckDurability.Eventual };
+            bool isDurable = result.Error == BrokerErrorCode.None && (acks == Acks.All || !isEarly) && !mayBeLost;
+            AnsweredEarly += isEarly ? 1 : 0;
             run.Model[partition].Appends.Add(new(batch.Hashes[0], batch.Hashes.Length, began, isDurable ? run.Kernel.Now : null, result.BaseOffset));
             for (int i = 0; isDurable && i < batch.Hashes.Length; i++)
             {

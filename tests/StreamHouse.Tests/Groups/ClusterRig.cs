@@ -41,6 +41,9 @@ internal sealed class ClusterRig : IAsyncDisposable
 
     public TimeProvider Clock { get; init; } = PacedClock.Instance;
 
+    /// <summary>Changes the ports of processes that start from now on.</summary>
+    public Func<BrokerPorts, BrokerPorts> WrapPorts { get; set; } = static ports => ports;
+
     public static Task<ClusterRig> StartAsync() => StartAsync(PacedClock.Instance);
 
     public static async Task<ClusterRig> StartAsync(TimeProvider clock) =>
@@ -68,7 +71,7 @@ internal sealed class ClusterRig : IAsyncDisposable
             PeerCalls = peers ?? new DirectPeerCalls(leader => _processes.Find(p => p.Agent == leader.AgentId && !p.Metadata.Unavailable)?.Broker),
         };
         LocalBroker broker = await LocalBroker.StartSharedAsync(
-            ports,
+            WrapPorts(ports),
             Options with { Groups = new GroupOptions { InitialRebalanceDelay = TimeSpan.Zero }, Lifecycle = Lifecycle },
             new ClusterMembership
             {

@@ -24,7 +24,7 @@ public sealed class EngineAwaitTests
         "IValueTaskSource.OnCompleted", "ManualResetValueTaskSourceCore.GetResult", "ManualResetValueTaskSourceCore.GetStatus",
         "ManualResetValueTaskSourceCore.OnCompleted", "ManualResetValueTaskSourceCore.Reset",
         "ManualResetValueTaskSourceCore.SetException", "ManualResetValueTaskSourceCore.SetResult", "Task.Delay", "Task.FromResult",
-        "Task.GetAwaiter", "Task.WaitAsync", "TaskCompletionSource.SetResult", "TaskCompletionSource.TrySetCanceled",
+        "Task.GetAwaiter", "Task.WaitAsync", "Task.Yield", "TaskCompletionSource.SetResult", "TaskCompletionSource.TrySetCanceled",
         "TaskCompletionSource.TrySetException", "TaskCompletionSource.TrySetResult", "Timeout.InfiniteTimeSpan", "ValueTask.GetAwaiter",
     ];
 

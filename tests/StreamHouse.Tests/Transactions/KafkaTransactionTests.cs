@@ -5,6 +5,7 @@ using StreamHouse.Kafka.Messages;
 using StreamHouse.Services.Security;
 using StreamHouse.Tests.Kafka.Handlers;
 using StreamHouse.Tests.Security;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Transactions;
 
@@ -31,6 +32,20 @@ public sealed class KafkaTransactionTests
         (await rig.Client.CallAsync<InitProducerIdRequest, InitProducerIdResponse>(
             new() { TransactionalId = "x", TransactionTimeoutMs = 1000, ProducerId = id, ProducerEpoch = 0 }, initVersion)).ErrorCode.ShouldBe(error);
         (await StageAsync(rig, id, 3, new() { Name = "t" })).ShouldBe(KafkaErrorCode.InvalidProducerEpoch);
+    }
+
+    [Fact]
+    public async Task Commit_after_the_timeout_is_fenced()
+    {
+        ManualTimeProvider clock = new();
+        await using KafkaRig rig = await KafkaRig.StartAsync(clock: clock);
+        ProducerIdentity producer = await rig.Broker.Transactions.InitAsync("x", TimeSpan.FromSeconds(1), null, Ct);
+        await rig.Client.CallAsync<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(
+            new() { TransactionalId = "x", ProducerId = producer.Id, GroupId = "g" }, 3);
+        clock.Advance(TimeSpan.FromSeconds(2));
+
+        (await rig.Client.CallAsync<EndTxnRequest, EndTxnResponse>(new() { TransactionalId = "x", ProducerId = producer.Id, Committed = true }, 5))
+            .ErrorCode.ShouldBe(KafkaErrorCode.ProducerFenced);
     }
 
     [Fact]

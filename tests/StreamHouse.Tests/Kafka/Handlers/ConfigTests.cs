@@ -307,7 +307,7 @@ public sealed class ConfigTests
 
         (await ChangeBrokerAsync(Reset)).ErrorCode.ShouldBe(KafkaErrorCode.None);
         (await ChangeBrokerAsync(Set)).ShouldSatisfyAllConditions(
-            r => r.ErrorCode.ShouldBe(KafkaErrorCode.InvalidRequest), r => r.ErrorMessage!.ShouldContain("restart"));
+            r => r.ErrorCode.ShouldBe(KafkaErrorCode.InvalidRequest), r => r.ErrorMessage!.ShouldContain("have throttles"));
     }
 
     [Fact]

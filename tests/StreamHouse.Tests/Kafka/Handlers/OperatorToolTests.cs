@@ -10,6 +10,21 @@ namespace StreamHouse.Tests.Kafka.Handlers;
 public sealed class OperatorToolTests
 {
     [Fact]
+    public async Task Rollback_plan_may_name_the_described_log_directory()
+    {
+        await using KafkaRig rig = await KafkaRig.StartAsync();
+        await rig.Engine.CreateTopicAsync();
+        string own = (await rig.Client.CallAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(new(), 4)).Results.Single().LogDir;
+        AlterReplicaLogDirsRequest.Topic[] topics = [new() { Name = "t", Partitions = [0, 1] }];
+
+        AlterReplicaLogDirsResponse response = await rig.Client.CallAsync<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>(
+            new() { Dirs = [new() { Path = own, Topics = topics }, new() { Path = "/other", Topics = topics }] }, 2);
+
+        response.Results.SelectMany(t => t.Partitions).Select(p => p.ErrorCode).ShouldBe(
+            [KafkaErrorCode.None, KafkaErrorCode.UnknownTopicOrPartition, KafkaErrorCode.LogDirNotFound, KafkaErrorCode.LogDirNotFound]);
+    }
+
+    [Fact]
     public async Task Elections_are_not_needed()
     {
         await using KafkaRig rig = await KafkaRig.StartAsync();

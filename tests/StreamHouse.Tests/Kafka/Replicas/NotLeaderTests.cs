@@ -140,14 +140,19 @@ public sealed class NotLeaderTests(ThreeBrokers brokers, FollowedTopic topic) : 
     }
 
     [Fact]
-    public async Task Unlike_Kafka_only_the_leader_describes_producers()
+    public async Task Each_replica_describes_producers()
     {
+        TestPartition fresh = await brokers.CreateAsync("1,2");
+        await brokers.CallAsync<ProduceRequest, ProduceResponse>(RawClient.ProduceOf(fresh.Topic, EngineRig.Batch(["a"], 77, 0)), 9);
+
         foreach (int at in brokers.Running)
         {
             DescribeProducersResponse response = await brokers.CallAsync<DescribeProducersRequest, DescribeProducersResponse>(
-                new() { Topics = [new() { Name = _partition.Topic, PartitionIndexes = [0] }] }, 0, at);
+                new() { Topics = [new() { Name = fresh.Topic, PartitionIndexes = [0] }] }, 0, at);
 
-            response.Topics.Single().Partitions.Single().ErrorCode.ShouldBe(at == 1 ? None : NotLeaderOrFollower);
+            DescribeProducersResponse.Partition described = response.Topics.Single().Partitions.Single();
+            described.ErrorCode.ShouldBe(at < 3 ? None : NotLeaderOrFollower);
+            described.ActiveProducers.Select(p => p.ProducerId).ShouldBe(at < 3 ? [77] : []);
         }
     }
 

@@ -136,13 +136,13 @@ public sealed class StoppedBrokerTests(ThreeBrokers brokers, StoppedBroker befor
     }
 
     [Fact]
-    public async Task Unlike_Kafka_a_majority_makes_acks_1_visible_with_too_few_in_sync()
+    public async Task Unlike_Kafka_acks_1_waits_for_a_majority_and_is_visible_with_too_few_in_sync()
     {
         (TestPartition partition, int epoch) = before["2,1,3"];
 
         (await partition.WriteAsync(2, acks: 1)).ShouldBe(1);
 
-        (FetchResponse.Partition read, _) = await partition.FetchAsync(2, offset: 1);
+        (FetchResponse.Partition read, _) = await partition.FetchAsync(2, offset: 1, mayWait: false);
         read.HighWatermark.ShouldBe(2);
         read.Records.ShouldNotBeEmpty();
         (await partition.ListOffsetAsync(2)).Offset.ShouldBe(2);

@@ -77,6 +77,8 @@ internal static class KafkaRows
 
         Row<DescribeClusterRequest, DescribeClusterResponse>(new()),
         Row<DescribeLogDirsRequest, DescribeLogDirsResponse>(new(), OnCluster(Describe)),
+        Row<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>(
+            new() { Dirs = [new() { Topics = [new() { Name = Topic, Partitions = [0] }] }] }, OnCluster(Alter)),
         Row<DescribeQuorumRequest, DescribeQuorumResponse>(new(), OnCluster(Describe)),
         Row<ElectLeadersRequest, ElectLeadersResponse>(new(), OnCluster(Alter)),
         Row<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(new(), OnCluster(Describe)),

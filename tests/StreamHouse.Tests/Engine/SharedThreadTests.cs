@@ -1,0 +1,179 @@
+using System.Collections.Concurrent;
+using System.Reflection;
+using Microsoft.Extensions.Logging;
+using StreamHouse.Broker;
+using StreamHouse.Broker.Diagnostics;
+using StreamHouse.Broker.Replicas;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Threading;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
+using StreamHouse.Tests.Groups;
+using StreamHouse.Tests.Support;
+
+namespace StreamHouse.Tests.Engine;
+
+/// <summary>Starts the requests that an event loop starts, on a thread that counts as one. Nothing long may run there.</summary>
+public sealed class SharedThreadTests
+{
+    // By their contracts, the calls of these ports only use memory.
+    private static readonly Type[] BriefPorts = [typeof(IRandomSource), typeof(ILoggerFactory), typeof(ITracer), typeof(IReplicaHost)];
+
+    private readonly ConcurrentDictionary<string, bool> _calls = new();
+
+    [Fact]
+    public async Task No_port_is_called_for_long_work_on_a_shared_thread()
+    {
+        await using ClusterRig rig = await ClusterRig.StartAsync();
+        rig.WrapPorts = Watch;
+        LocalBroker agent = (await rig.AddAsync("a")).Broker;
+        TopicConfig config = TopicConfig.Default.With("confluent.value.schema.validation", "true");
+        TopicPartition plain = new((await agent.TopicAdmin.CreateAsync("plain", 1, null, TopicConfig.Default, Ct)).Id, 0);
+        TopicPartition strict = new((await agent.TopicAdmin.CreateAsync("strict", 1, null, config, Ct)).Id, 0);
+        await Eventually.TrueAsync(() => agent.Partitions.Describe(plain).Online && agent.Partitions.Describe(strict).Online);
+        LocalBroker api = (await rig.AddAsync("api", capacity: 0)).Broker;
+
+        Task<PartitionFetch> waiting = await OnLoopAsync(() => Task.FromResult(FetchAsync(api, plain, 0, Eventually.Limit)));
+        await Eventually.TrueAsync(() => _calls.ContainsKey("AwaitNewsAsync"));
+        await OnLoopAsync(() => agent.AppendBatch(plain, EngineRig.Batch(["a"]), Acks.All));
+        (await waiting).HighWatermark.ShouldBe(1);
+        (await OnLoopAsync(() => FetchAsync(api, plain, 7, default))).Error.ShouldBe(BrokerErrorCode.OffsetOutOfRange);
+        (await OnLoopAsync(() => agent.AppendBatch(strict, EngineRig.Batch(["a"]), Acks.All))).Error.ShouldBe(BrokerErrorCode.None);
+        await OnLoopAsync(() => api.Cluster.ReadAsync(isFresh: true));
+
+        // The next leader must load the state of the producers.
+        await rig.KillAsync(rig.Find("a"));
+        LocalBroker next = (await rig.AddAsync("b")).Broker;
+        await Eventually.TrueAsync(() => next.Partitions.Describe(plain).Online);
+        (await OnLoopAsync(() => next.AppendBatch(plain, EngineRig.Batch(["b"], 7, 0), Acks.All))).BaseOffset.ShouldBe(1);
+        (await OnLoopAsync(() => FetchAsync(next, plain, 0, default))).HighWatermark.ShouldBe(2);
+
+        _calls.Keys.ShouldContain("TryCatchUpAsync");
+        _calls.Where(call => call.Value).Select(call => call.Key).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Merge_leaves_a_shared_thread()
+    {
+        await using EngineRig rig = await EngineRig.StartAsync();
+        TopicDescription topic = await CreateCounterAsync(rig);
+
+        // A merge on this thread, or under the partition's lock, would break an invariant.
+        (await OnLoopAsync(() => rig.Append(topic, Add(2)))).Error.ShouldBe(BrokerErrorCode.None);
+
+        (await rig.ReadAllAsync(topic)).ShouldBe(["0:1", "1:3"]);
+    }
+
+    [Fact]
+    public void Batches_wait_for_their_merges_in_order_while_other_topics_go_on() => OneThread.Simulate(async () =>
+    {
+        await using EngineRig rig = await EngineRig.StartAsync();
+        (TopicDescription topic, TopicDescription other) = (await CreateCounterAsync(rig), await rig.CreateTopicAsync("other"));
+
+        Task<AppendResult>[] waiting = [.. Enumerable.Range(1, 3).Select(i => rig.Append(topic, Add(10 * i), acks: Acks.Leader))];
+        rig.Append(other, EngineRig.Batch(["a"]), acks: Acks.Leader).IsCompleted.ShouldBeTrue();
+        rig.Broker.Partitions.Withdraw(new(topic.Id, 0), waiting[0]).ShouldBeTrue();
+        await rig.Append(topic, Add(100));
+
+        (await rig.ReadAllAsync(topic)).ShouldBe(["0:1", "1:21", "2:51", "3:151"]);
+    });
+
+    [Fact]
+    public void Slow_merge_does_not_count_as_a_wait_for_space() => OneThread.Simulate(async () =>
+    {
+        await using EngineRig rig = await EngineRig.StartAsync();
+        TopicDescription topic = await CreateCounterAsync(rig);
+        Task<AppendResult>[] waiting = [.. Enumerable.Range(0, 20).Select(_ => rig.Append(topic, Add(1)))];
+
+        OneThread.Clock!.Advance(EngineRig.Options.Tail.WaitTimeout * 2);
+
+        (await waiting[^1]).BaseOffset.ShouldBe(20);
+    });
+
+    private static async Task<TopicDescription> CreateCounterAsync(EngineRig rig)
+    {
+        TopicDescription topic = await rig.CreateTopicAsync(config: [(TopicConfig.MergeName, "counter"), (TopicConfig.RegionsName, "east")]);
+        await rig.Append(topic, Add(1));
+        return topic;
+    }
+
+    private static byte[] Add(int difference)
+    {
+        using RecordBatchBuilder builder = new();
+        builder.Add(1000, "k"u8.ToArray(), System.Text.Encoding.UTF8.GetBytes($"{difference}"));
+        return builder.Build(new()).ToArray();
+    }
+
+    private static async Task<PartitionFetch> FetchAsync(LocalBroker broker, TopicPartition partition, long offset, TimeSpan wait)
+    {
+        FetchRequest request = new([new(partition, offset, 1 << 20)], 1, 1 << 20, wait) { Isolation = IsolationLevel.ReadCommitted };
+        using FetchResult result = await broker.Partitions.FetchAsync(request, default);
+        return result.Partitions[0];
+    }
+
+    private static async Task<T> OnLoopAsync<T>(Func<Task<T>> start)
+    {
+        TaskCompletionSource<Task<T>> started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        new Loop().Post(_ => started.SetResult(start()), null);
+        return await (await started.Task).WaitAsync(Eventually.Limit);
+    }
+
+    // A new port is watched by itself. One that the rig lacks fails each call.
+    private BrokerPorts Watch(BrokerPorts ports)
+    {
+        ports = ports with { Payloads = new LateSchemas(_calls), TrustsClock = true };
+        foreach (PropertyInfo port in typeof(BrokerPorts).GetProperties()
+            .Where(p => p.PropertyType is { IsInterface: true, IsGenericType: false } type && type != typeof(IPayloadCheck))
+            .Where(p => !BriefPorts.Contains(p.PropertyType)))
+        {
+            var proxy = (WatchedPort)DispatchProxy.Create(port.PropertyType, typeof(WatchedPort));
+            (proxy.Inner, proxy.Calls) = (port.GetValue(ports), _calls);
+            port.SetValue(ports, proxy);
+        }
+        return ports;
+    }
+
+    // Not sealed, because the proxy derives from it.
+#pragma warning disable CA1852
+    internal class WatchedPort : DispatchProxy
+#pragma warning restore CA1852
+    {
+        public object? Inner { get; set; }
+
+        public ConcurrentDictionary<string, bool> Calls { get; set; } = null!;
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
+        {
+            // Properties only read memory.
+            bool isShared = !targetMethod!.IsSpecialName && SharedThread.IsCurrent;
+            Calls.AddOrUpdate(targetMethod.Name, isShared, (_, was) => was || isShared);
+            return targetMethod.Invoke(Inner ?? throw new IOException("The rig lacks this port."), BindingFlags.DoNotWrapExceptions, null, args, null);
+        }
+    }
+
+    // A proxy cannot pass the records on. The first check only looks up ids.
+    private sealed class LateSchemas(ConcurrentDictionary<string, bool> calls) : IPayloadCheck
+    {
+        public AppendResult? Check(string topic, TopicConfig config, RecordReader records, bool hasOneSchema, bool hasCaughtUp) =>
+            hasCaughtUp ? null : AppendResult.Refused(BrokerErrorCode.Overloaded, "The schema is not known yet.");
+
+        public Task<bool> TryCatchUpAsync()
+        {
+            calls[nameof(TryCatchUpAsync)] = SharedThread.IsCurrent;
+            return Task.FromResult(true);
+        }
+    }
+
+    private sealed class Loop : SynchronizationContext
+    {
+        public override void Post(SendOrPostCallback d, object? state) => ThreadPool.QueueUserWorkItem(_ =>
+        {
+            SharedThread.MarkLoop(true);
+            SetSynchronizationContext(this);
+            d(state);
+            SetSynchronizationContext(null);
+            SharedThread.MarkLoop(false);
+        });
+    }
+}
