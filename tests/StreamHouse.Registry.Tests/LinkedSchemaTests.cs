@@ -73,16 +73,25 @@ public sealed class LinkedSchemaTests
     }
 
     [Fact]
-    public async Task A_sample_finds_schemas_only_if_all_values_name_one()
+    public async Task A_sample_finds_schemas_only_if_all_keys_or_all_values_name_one()
     {
         await using Rig rig = await Rig.StartAsync();
         IBroker broker = rig.Server.Broker!;
         await rig.CreateTopicAsync("t");
-        await rig.ProduceAsync("t", (null, Rig.Framed(7, 2)), (null, null));
-        (await RecordSample.FindUnknownAsync(broker, broker.Topics.Find("t")!.Id, Catalog.Empty, CancellationToken.None)).ShouldBe("id 7");
 
-        await rig.ProduceAsync("t", (null, Rig.Framed(7, 0, 0, 1)));
-        (await RecordSample.FindUnknownAsync(broker, broker.Topics.Find("t")!.Id, Catalog.Empty, CancellationToken.None)).ShouldBeNull();
+        // These may be numbers: the key with the start of a window.
+        (await SampleAsync(Rig.Framed(9, 0, 0, 0, 0, 0, 0, 1), Rig.Framed(7, 0, 0, 1))).ShouldBeNull();
+        (await SampleAsync(null, Rig.Framed(7, 2))).ShouldBe("id 7");
+        (await SampleAsync(null, null)).ShouldBe("id 7");
+        (await SampleAsync(null, [1])).ShouldBeNull();
+        (await SampleAsync(Rig.Framed(9, 2), null)).ShouldBe("id 9");
+        (await SampleAsync([1], null)).ShouldBeNull();
+
+        async Task<string?> SampleAsync(byte[]? key, byte[]? value)
+        {
+            await rig.ProduceAsync("t", (key, value));
+            return await RecordSample.FindUnknownAsync(broker, broker.Topics.Find("t")!.Id, Catalog.Empty, CancellationToken.None);
+        }
     }
 
     [Fact]

@@ -135,21 +135,32 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
     // A mirror that does not run knows only an old end of its source. The last end of a deleted source stays unknown.
     private async Task<List<string>> ListLackingAsync(List<(StoredMirror Mirror, MirrorStatus Status)> passed, CancellationToken ct)
     {
-        ILookup<TopicId, KeyValuePair<TopicPartition, long>>? ends = null;
-        try
-        {
-            List<StoredMirror> unpromoted = [.. passed.Select(m => m.Mirror).Where(m => m.Phase != MirrorPhase.Promoted)];
-            ends = (await ReadEndsAsync(unpromoted, ct)).ToLookup(end => end.Key.Topic);
-        }
-        catch (LinkException)
-        {
-            // Each of them may lack records.
-        }
-        return passed.FindAll(m => m.Mirror.Phase == MirrorPhase.Promoted ? m.Status.StrayOffsets > 0 : Lacks(m.Mirror, m.Status))
+        ILookup<TopicId, KeyValuePair<TopicPartition, long>> ends = await TryReadEndsAsync(m => m.Mirror.Phase != MirrorPhase.Promoted);
+
+        // After a forced promotion, the source's producers go on. The stray offsets show that only after the next round.
+        ILookup<TopicId, KeyValuePair<TopicPartition, long>> forced =
+            await TryReadEndsAsync(m => m is { Mirror: { Phase: MirrorPhase.Promoted, IsForced: true, IsRetired: false }, Status.StrayOffsets: 0 });
+        return passed.FindAll(m => m.Mirror.Phase == MirrorPhase.Promoted
+                ? m.Status.StrayOffsets > 0 || Exceed(forced[m.Mirror.Topic], m.Status)
+                : !ends.Contains(m.Mirror.Topic) || Follower.IsStop(m.Status.State) || Exceed(ends[m.Mirror.Topic], m.Status))
             .ConvertAll(m => m.Status.Topic);
 
-        bool Lacks(StoredMirror mirror, MirrorStatus status) => ends?.Contains(mirror.Topic) != true || Follower.IsStop(status.State)
-            || ends[mirror.Topic].Any(end => end.Value > (status.Partitions.ElementAtOrDefault(end.Key.Partition)?.Offset ?? 0));
+        static bool Exceed(IEnumerable<KeyValuePair<TopicPartition, long>> there, MirrorStatus status) =>
+            there.Any(end => end.Value > (status.Partitions.ElementAtOrDefault(end.Key.Partition)?.Offset ?? 0));
+
+        async Task<ILookup<TopicId, KeyValuePair<TopicPartition, long>>> TryReadEndsAsync(Predicate<(StoredMirror Mirror, MirrorStatus Status)> isAsked)
+        {
+            Dictionary<TopicPartition, long> read = [];
+            try
+            {
+                read = await ReadEndsAsync(passed.FindAll(isAsked).ConvertAll(m => m.Mirror), ct);
+            }
+            catch (LinkException)
+            {
+                // Their ends stay unknown.
+            }
+            return read.ToLookup(end => end.Key.Topic);
+        }
     }
 
     // It asks for the partitions again, because the output may be in one that the mirror does not have yet.

@@ -29,16 +29,34 @@ internal sealed record MirrorSource(string ClusterId, RemoteTopic Topic, IReadOn
         long[] starts = new long[Topic.Leaders.Count];
         foreach (IGrouping<int, int> led in Enumerable.Range(0, starts.Length).GroupBy(p => Topic.Leaders[p].Broker))
         {
-            using IRemoteBroker broker =
-                await remote.ConnectAsync(led.Key >= 0 ? led.Key : throw new LinkException("A partition has no leader at the source."), ct);
-            List<RemoteRead> reads = [.. led.Select(p => new RemoteRead(new RemotePartition(Topic.Name, p), Topic.Id, Topic.Leaders[p].Epoch, 0))];
-            foreach ((int partition, RemoteOffset start) in led.Zip(await broker.FindOffsetsAsync(reads, isEarliest: true, ct)))
+            using IRemoteBroker broker = await ConnectAsync(remote, led.Key, ct);
+            foreach ((int partition, RemoteOffset start) in led.Zip(await broker.FindOffsetsAsync([.. led.Select(p => At(p, 0))], isEarliest: true, ct)))
             {
                 starts[partition] = start is { Problem: null, Offset: >= 0 } ? start.Offset
                     : throw new LinkException(start.Problem ?? "The source names no log start.");
             }
         }
         return starts;
+    }
+
+    /// <summary>Finds the partitions in which the source may have lost copied records.</summary>
+    /// <param name="remote">The link.</param>
+    /// <param name="copied">For each partition of the mirror, its end, and the source's epoch of its last batch or -1.</param>
+    /// <param name="ct">Cancels the call.</param>
+    public async Task<HashSet<int>> FindCutAsync(IRemoteLog remote, IReadOnlyList<(long End, int Epoch)> copied, CancellationToken ct)
+    {
+        int[] shared = [.. Enumerable.Range(0, Math.Min(copied.Count, Topic.Leaders.Count))];
+        IReadOnlyList<long> ends = await remote.ReadEndsAsync([.. shared.Select(p => new RemotePartition(Topic.Name, p))], ct);
+        HashSet<int> cut = [.. shared.Where(p => ends[p] < copied[p].End)];
+        foreach (IGrouping<int, int> led in shared.Where(p => copied[p].Epoch >= 0).GroupBy(p => Topic.Leaders[p].Broker))
+        {
+            using IRemoteBroker broker = await ConnectAsync(remote, led.Key, ct);
+            foreach ((int p, RemoteOffset end) in led.Zip(await broker.FindEpochEndsAsync([.. led.Select(p => At(p, copied[p].Epoch))], ct) ?? []))
+            {
+                cut.UnionWith(end.Problem is not null || end.Offset < copied[p].End || (end.Epoch >= 0 && end.Epoch != copied[p].Epoch) ? [p] : []);
+            }
+        }
+        return cut;
     }
 
     /// <exception cref="BrokerException">The source has no such topic.</exception>
@@ -50,6 +68,12 @@ internal sealed record MirrorSource(string ClusterId, RemoteTopic Topic, IReadOn
             : topic.Problem is { } problem ? throw new LinkException(problem)
             : new MirrorSource(cluster.ClusterId, topic, await remote.ReadSettingsAsync(name, ct));
     }
+
+    private static Task<IRemoteBroker> ConnectAsync(IRemoteLog remote, int leader, CancellationToken ct) =>
+        remote.ConnectAsync(leader >= 0 ? leader : throw new LinkException("A partition has no leader at the source."), ct);
+
+    private RemoteRead At(int partition, long offset) =>
+        new(new RemotePartition(Topic.Name, partition), Topic.Id, Topic.Leaders[partition].Epoch, offset);
 }
 
 /// <summary>Creates mirrors. Thread-safe.</summary>

@@ -5,6 +5,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Recovery;
@@ -40,22 +41,32 @@ internal sealed class MirrorRestarts(
         [
             .. (await views.DescribeAsync([mirror], ct)).SelectMany(m => m.Partitions)
                 .Where(p => p.State == MirrorState.Diverged).Select(p => p.Partition),
+
+            // A mirror that is paused or has stopped does not notice a restore at its source.
+            .. isOther ? [] : await source.FindCutAsync(remote, await ReadCopiedAsync(topic.Id, ct), ct),
         ];
         List<KeptOffsets> kept =
         [
             .. (await source.ReadStartsAsync(remote, ct)).Select(
                 (start, p) => new KeptOffsets(p, start, isOther || diverged.Contains(p) ? start : long.MaxValue)),
         ];
-        string[] moved =
+        ILookup<bool, CommittedOffset> byMove = (await Groups.ListOffsetsAsync(ct)).Where(o => o.Partition.Topic == topic.Id)
+            .ToLookup(o => !services.IsUpgraded() || o.Offset > (kept.ElementAtOrDefault(o.Partition.Partition)?.Max ?? -1));
+        string[] moved = [.. byMove[true].Select(o => o.Group)];
+        string[] skipping =
         [
-            .. (await Groups.ListOffsetsAsync(ct)).Where(o => o.Partition.Topic == topic.Id)
-                .Where(o => !services.IsUpgraded() || o.Offset > (kept.ElementAtOrDefault(o.Partition.Partition)?.Max ?? -1)).Select(o => o.Group),
+            .. byMove[false].Where(o => o is { Origin: not OffsetOrigin.Copied, Offset: >= 0 } && o.Offset < kept[o.Partition.Partition].Min)
+                .Select(o => o.Group),
         ];
         string outcome = services.IsUpgraded()
             ? "The source has another history. Unless it has offsets for them, these groups begin at its log start"
             : "A server has an older version. Unless the source has offsets for them, these groups have none";
         string branch = await ReplaceAsync(topic, request, source, kept, prepare, ct);
-        return (branch, moved.Length == 0 ? [] : [Follower.Shorten($"{outcome}: {Warnings.List(moved)}.")]);
+        return (branch, Warnings.Split(Warnings.Join(
+        [
+            Warnings.Describe(outcome, moved),
+            Warnings.Describe("The source has deleted records that these groups have not read. They go on at its log start", skipping),
+        ])));
     }
 
     /// <summary>Returns the name of the branch, or null, and the offsets that only the branch has.</summary>
@@ -93,6 +104,17 @@ internal sealed class MirrorRestarts(
         // Both topics have the same records below the promotion.
         List<KeptOffsets> kept = [.. starts.Select((start, p) => new KeptOffsets(p, start, Math.Max(start, promoted.GetValueOrDefault(p)?[1] ?? 0)))];
         return (await ReplaceAsync(topic, request, source, kept, prepare, ct), stray);
+    }
+
+    private async Task<List<(long End, int Epoch)>> ReadCopiedAsync(TopicId topic, CancellationToken ct)
+    {
+        IReadOnlyList<PartitionStatus> logs = await partitions.ReadAsync(topic, ct);
+        ILookup<TopicPartition, SourceEpoch> epochs = (await services.Metadata.ReadLinkProgressAsync(topic, ct)).Epochs.ToLookup(e => e.Partition);
+        return
+        [
+            .. logs.Select(
+                log => (log.HighWatermark, epochs[log.Partition].Where(e => e.FromOffset < log.HighWatermark).Max(e => (int?)e.Epoch) ?? -1)),
+        ];
     }
 
     // A running member would commit its old position in the new history. Its group would then skip records, and no longer follow the source.

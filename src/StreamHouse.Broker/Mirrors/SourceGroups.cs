@@ -70,6 +70,7 @@ internal sealed class SourceGroups
             .Where(o => byTopic.ContainsKey(o.Partition.Topic)));
         ILookup<string, TopicPartition> stored = Stored.Where(o => _services.IsUpgraded() && Chooses(byTopic[o.Partition.Topic], o.Group))
             .ToLookup(o => o.Group, o => o.Partition);
+        HashSet<string> copied = [.. Stored.Where(o => o.Origin == OffsetOrigin.Copied).Select(o => o.Group)];
         (HashSet<string> listed, List<RemotePartition>? asked) = await ListAsync(remote, ct);
         int failures = 0;
 
@@ -87,6 +88,10 @@ internal sealed class SourceGroups
                     // So many failures are the source's, and each can take a timeout.
                     _targets.FindAll(m => Chooses(m, group))
                         .ForEach(++failures < GroupsAtOnce ? m => Unread.TryAdd(m.Topic, failure) : throw new LinkException(failure));
+                }
+                else if (copied.Contains(group))
+                {
+                    LeftOut.Add((group, "the source no longer shows it"));
                 }
             }
             if (Offsets.Count > OffsetsMax)

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using StreamHouse.Broker.Following;
 using StreamHouse.Broker.Links;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Mirrors;
@@ -42,7 +43,10 @@ internal sealed class SourceReaders(LinkServices services)
         }
         List<CopiedOffset> there = groups.Offsets.FindAll(o => o.Partition == partition && o.Offset >= 0);
         return groups.Problem is null && there.Count > 0 && there.TrueForAll(o => o.Offset >= offset)
-            && groups.Stored.TrueForAll(o => o.Partition != partition || o.Offset >= offset || there.Exists(t => t.Group == groups.Prefix + o.Group));
+            && groups.Stored.TrueForAll(o => o.Partition != partition || o.Offset >= offset || Follows(o));
+
+        // A group that has committed here keeps that offset, wherever it is at the source.
+        bool Follows(CommittedOffset here) => here.Origin != OffsetOrigin.Local && there.Exists(t => t.Group == groups.Prefix + here.Group);
     }
 
     private sealed record Reading(List<StoredMirror> Mirrors, SourceGroups Groups, long BeganAt);

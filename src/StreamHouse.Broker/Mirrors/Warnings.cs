@@ -56,5 +56,6 @@ internal static class Warnings
         ]));
     }
 
-    private static string? Describe(string finding, string[] items) => items.Length == 0 ? null : $"{finding}: {List(items)}.";
+    /// <summary>Returns null without items.</summary>
+    public static string? Describe(string finding, string[] items) => items.Length == 0 ? null : $"{finding}: {List(items)}.";
 }

@@ -15,4 +15,21 @@ public sealed record GroupOffset(TopicPartition Partition, long Offset, int Lead
 }
 
 /// <summary>The committed offset of a group in a partition.</summary>
-public readonly record struct CommittedOffset(string Group, TopicPartition Partition, long Offset);
+public readonly record struct CommittedOffset(string Group, TopicPartition Partition, long Offset)
+{
+    /// <summary>Who has stored it.</summary>
+    public OffsetOrigin Origin { get; init; }
+}
+
+/// <summary>Who has stored a group's offset. The numbers are stored.</summary>
+public enum OffsetOrigin
+{
+    /// <summary>The group has committed it here. No link changes it.</summary>
+    Local = 0,
+
+    /// <summary>The link of a mirror, which replaces and deletes it as its source does.</summary>
+    Copied = 1,
+
+    /// <summary>A failback has kept it. The link replaces it, but never deletes it.</summary>
+    Inherited = 2,
+}

@@ -9,16 +9,16 @@ using StreamHouse.Services.Browsing.Scanning;
 
 namespace StreamHouse.Registry.Following;
 
-/// <summary>Finds the schemas that the newest values of a topic name. That is the only sign of a registry which a link does not know.</summary>
+/// <summary>Finds the schemas that the newest records of a topic name. That is the only sign of a registry which a link does not know.</summary>
 internal static class RecordSample
 {
     private const int PartitionsMax = 16, OffsetsMax = 100, BytesMax = 256 << 10;
 
-    /// <summary>Names a schema that the catalog lacks. Null if any value names no schema: the others may then begin with a zero by chance.</summary>
+    /// <summary>Names a schema that the catalog lacks. Values count only if all name a schema, as do keys: a few can begin with a zero by chance.</summary>
     /// <exception cref="BrokerException">A partition cannot be read.</exception>
     public static async Task<string?> FindUnknownAsync(IBroker broker, TopicId topic, Catalog catalog, CancellationToken ct)
     {
-        HashSet<SchemaKey> named = [];
+        Side[] sides = [new(isKey: false), new(isKey: true)];
         using RecordBatchReader reader = new(broker.Server.Limits.DecompressedBatchBytesMax);
         foreach ((int partition, PartitionStatus log) in (await broker.Partitions.ReadAsync(topic, ct)).Index()
             .Where(static p => p.Item.HighWatermark > p.Item.LogStartOffset).Take(PartitionsMax))
@@ -26,15 +26,13 @@ internal static class RecordSample
             FetchPartition newest = new(new TopicPartition(topic, partition), Math.Max(log.LogStartOffset, log.HighWatermark - OffsetsMax), BytesMax);
             using FetchResult result = await broker.Partitions.FetchAsync(new([newest], 1, BytesMax, TimeSpan.Zero) { ReadsAsFollower = true }, ct);
             ChunkReader.ThrowIfFailed(result.Partitions[0]);
-            if (!TryAdd(result.Partitions[0], reader, named))
-            {
-                return null;
-            }
+            Add(result.Partitions[0], reader, sides);
         }
-        return named.Where(key => !catalog.FindAll(key).Any()).Select(static key => key.ToString()).FirstOrDefault();
+        return sides.SelectMany(static side => side.Named ?? [])
+            .Where(key => !catalog.FindAll(key).Any()).Select(static key => key.ToString()).FirstOrDefault();
     }
 
-    private static bool TryAdd(PartitionFetch fetch, RecordBatchReader reader, HashSet<SchemaKey> named)
+    private static void Add(PartitionFetch fetch, RecordBatchReader reader, Side[] sides)
     {
         using FetchedBytes fetched = new(fetch);
         AbortedFilter filter = new(fetch.Aborted);
@@ -46,20 +44,42 @@ internal static class RecordSample
             }
             while (records.Read())
             {
-                if (records.Current.IsValueNull)
+                foreach (Side side in sides)
                 {
-                    continue;
+                    side.Add(records.Current);
                 }
-
-                // A number of eight bytes often begins with a zero. A guid in front of a value is too weak a sign.
-                SchemaFraming framing = RecordFraming.Of(records.Current, isKey: false);
-                if (!framing.Key.IsPossible || (!framing.IsInHeader && (framing.Key.Id == 0 || records.Current.Value.Span.Length == sizeof(long))))
-                {
-                    return false;
-                }
-                named.Add(framing.Key);
             }
         }
-        return true;
+    }
+
+    /// <summary>The keys or the values.</summary>
+    private sealed class Side(bool isKey)
+    {
+        private const int WindowedKeyBytesMax = 3 * sizeof(long);
+
+        /// <summary>Null after one that names no schema.</summary>
+        public HashSet<SchemaKey>? Named { get; private set; } = [];
+
+        public void Add(scoped in Record record)
+        {
+            if (Named is null || (isKey ? record.IsKeyNull : record.IsValueNull))
+            {
+                return;
+            }
+
+            // A guid in front of a payload is too weak a sign.
+            SchemaFraming framing = RecordFraming.Of(record, isKey);
+            if (!framing.Key.IsPossible || (!framing.IsInHeader && framing.Key.Id == 0))
+            {
+                Named = null;
+            }
+            else if (framing.IsInHeader || !MayBeNumber((isKey ? record.Key.Span : record.Value.Span).Length))
+            {
+                Named.Add(framing.Key);
+            }
+        }
+
+        // A number often begins with a zero. Kafka Streams appends the times of a window to a key.
+        private bool MayBeNumber(int bytes) => isKey ? bytes % sizeof(int) == 0 && bytes <= WindowedKeyBytesMax : bytes == sizeof(long);
     }
 }

@@ -74,11 +74,14 @@ internal static class GroupSql
     public static List<CommittedOffset> ListOffsets(SqlSession session) =>
         session.Query(
             """
-            SELECT g.group_id, g.topic_id, g.partition, g."offset"
+            SELECT g.group_id, g.topic_id, g.partition, g."offset", g.copied
               FROM group_offsets g JOIN topics t ON t.id = g.topic_id AND t.deleted_at IS NULL
              ORDER BY g.group_id
             """,
-            row => new CommittedOffset(row.Text(0), new TopicPartition(new TopicId(row.Guid(1)), row.Int(2)), row.Long(3)));
+            row => new CommittedOffset(row.Text(0), new TopicPartition(new TopicId(row.Guid(1)), row.Int(2)), row.Long(3))
+            {
+                Origin = (OffsetOrigin)row.Int(4),
+            });
 
     public static bool DeleteOffsets(SqlSession session, string group, IReadOnlyCollection<TopicPartition> partitions)
     {

@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Storage.Metadata;
@@ -19,8 +20,8 @@ internal static class MirrorSql
     private const string OfLiveTopics = "topic_id IN (SELECT id FROM topics WHERE deleted_at IS NULL)";
     private const long RefreshOffsetsMs = 3_600_000;
 
-    // The values of group_offsets.copied. A local commit has 0. The link replaces both of these, but deletes only what it has written.
-    private const int Copied = 1, Inherited = 2;
+    // Values of group_offsets.copied.
+    private const int Copied = (int)OffsetOrigin.Copied, Inherited = (int)OffsetOrigin.Inherited;
 
     public static LinkRows Read(SqlSession session) => new(
         session.Query(

@@ -88,7 +88,7 @@ public sealed class CopiedGroupTests : MirrorRig
     }
 
     [Theory]
-    [InlineData(12, 20, MirrorState.Behind, 12, 0)]
+    [InlineData(12, 20, MirrorState.Behind, 12, 1)]
     [InlineData(2, 5, MirrorState.Diverged, 2, 1)]
     public async Task Reset_refuses_a_running_group_and_moves_no_offset_past_an_unread_record(
         int start, int end, MirrorState state, long kept, int warnings)

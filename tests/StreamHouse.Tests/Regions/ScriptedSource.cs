@@ -33,6 +33,9 @@ internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
 
     public IReadOnlyList<string> ShareGroups { get; set; } = [];
 
+    /// <summary>The groups that the link's user may not describe.</summary>
+    public IReadOnlyList<string> Hidden { get; set; } = [];
+
     /// <summary>The answer to a question for all topics.</summary>
     public IReadOnlyList<string> Topics { get; set; } = [];
 
@@ -73,10 +76,11 @@ internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
     }
 
     public Task<IReadOnlyList<RemoteGroup>?> ListGroupsAsync(CancellationToken ct) => Task.FromResult<IReadOnlyList<RemoteGroup>?>(
-        [.. Groups.Union(Commits.Keys.Select(c => c.Group)).Union(ShareGroups).Select(g => new RemoteGroup(g, ShareGroups.Contains(g)))]);
+        [.. Groups.Union(Commits.Keys.Select(c => c.Group)).Union(ShareGroups).Except(Hidden).Select(g => new RemoteGroup(g, ShareGroups.Contains(g)))]);
 
     public async Task<IReadOnlyList<RemoteCommit>> ReadCommitsAsync(string group, IReadOnlyList<RemotePartition>? partitions, CancellationToken ct) =>
         partitions is not null ? throw new LinkException("It would answer for each partition.")
+        : Hidden.Contains(group) ? throw new LinkException("It refuses.")
         : Groups.Contains(group) ? [new RemoteCommit(new("t", 0), await ReadCommit(group), null)]
         : [.. Commits.Where(c => c.Key.Group == group).Select(c => new RemoteCommit(new(c.Key.Topic, 0), c.Value, null))];
 
