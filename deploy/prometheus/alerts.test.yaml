@@ -519,6 +519,20 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'streamhouse_registry_missing_versions{job="j",instance="a"}', values: 0x4 2x35 }
+      - { series: 'streamhouse_registry_missing_versions{job="good",instance="b"}', values: 0x40 }
+    alert_rule_test:
+      - { alertname: StreamHouseSchemasMissing, eval_time: 9m, exp_alerts: [] }
+      - alertname: StreamHouseSchemasMissing
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: j }
+            exp_annotations:
+              summary: The links could not copy 2 versions of schemas.
+              runbook: docs/operate/monitoring.md#streamhouseschemasmissing
+
+  - interval: 1m
+    input_series:
       - { series: 'streamhouse_mirror_stray_offsets{job="j",instance="a",topic="bad",link="east"}', values: 0x4 7x35 }
       - { series: 'streamhouse_mirror_stray_offsets{job="j",instance="a",topic="good",link="east"}', values: 0x40 }
     alert_rule_test:

@@ -277,6 +277,14 @@ groups:
           summary: "The group offsets of the mirror {{ $labels.topic }} are more than five minutes old."
           runbook: docs/operate/monitoring.md#streamhousemirroroffsetsold
 
+      - alert: StreamHouseSchemasMissing
+        expr: max by (job) (streamhouse_registry_missing_versions) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The links could not copy {{ $value }} versions of schemas."
+          runbook: docs/operate/monitoring.md#streamhouseschemasmissing
+
       - alert: StreamHouseStrayOffsets
         expr: max by (job, topic, link) (streamhouse_mirror_stray_offsets) > 0
         for: 1m

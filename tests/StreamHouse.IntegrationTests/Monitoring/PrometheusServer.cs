@@ -22,7 +22,8 @@ internal sealed partial class PrometheusServer : IAsyncDisposable
         RequiredTools.Require("prometheus");
         File.WriteAllText(
             Path.Combine(_folder, "alerts.yaml"),
-            Minutes().Replace(File.ReadAllText(Rules), m => $"{int.Parse(m.Groups[1].Value, CultureInfo.InvariantCulture) * SecondsPerMinute}s"));
+            Minutes().Replace(File.ReadAllText(Rules), m => $"{int.Parse(m.Groups[1].Value, CultureInfo.InvariantCulture) * SecondsPerMinute}s")
+                .Replace("offsets_age_seconds) > 300", $"offsets_age_seconds) > {5 * SecondsPerMinute}", StringComparison.Ordinal));
         File.WriteAllText(Path.Combine(_folder, "prometheus.yml"), $$"""
             global: { scrape_interval: 1s, evaluation_interval: 1s }
             rule_files: [alerts.yaml]

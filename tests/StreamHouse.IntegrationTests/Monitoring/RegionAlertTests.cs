@@ -15,6 +15,8 @@ public sealed class RegionAlertTests
         await using RegionRig rig = await TestSite.Busy.With("Regions:StateBytesMax=1024").StartRegionsAsync(2);
         (Region east, Region west) = rig;
         await using PrometheusServer prometheus = new([west.Http]);
+        await east.Client.Schemas.ImportAsync(new("east-value", 1, 1, new(SchemaType.Avro, "\"int\"")));
+        await west.Client.Schemas.ImportAsync(new("west-value", 1, 1, new(SchemaType.Avro, "\"string\"")));
         foreach (string topic in (string[])["orders", "paused", "forced", "replaced"])
         {
             await east.CreateAsync(topic, "a");
@@ -39,6 +41,7 @@ public sealed class RegionAlertTests
         await prometheus.UntilAsync("streamhouse_mirror_lag_seconds{topic='orders'} == 0 and streamhouse_mirror_lag_offsets == 0");
         await prometheus.UntilAsync("streamhouse_region_partitions{topic='unequal',state='failed'} == 1");
         await prometheus.UntilAsync("streamhouse_region_state_bytes > 1000 and on () streamhouse_link_received_bytes_total{link='east'} > 1000");
+        await prometheus.UntilAsync("streamhouse_registry_missing_versions == 1");
         await east.StopAsync();
 
         foreach (string query in Dashboards.ReadQueries("regions.json"))
@@ -46,10 +49,11 @@ public sealed class RegionAlertTests
             await prometheus.UntilAsync(query);
         }
         await prometheus.UntilFiresAsync("RegionStateFull", west.Http);
+        await prometheus.UntilFiresAsync("SchemasMissing");
         (string Alert, string Topic)[] alerts =
         [
             ("MirrorStopped", "replaced"), ("StrayOffsets", "forced"), ("RegionStopped", "unequal"), ("MirrorLagging", "orders"),
-            ("RegionLagging", "carts"),
+            ("RegionLagging", "carts"), ("MirrorOffsetsOld", "orders"),
         ];
         foreach ((string alert, string topic) in alerts)
         {
