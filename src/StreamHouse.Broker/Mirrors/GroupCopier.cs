@@ -148,7 +148,8 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
         static bool Exceed(IEnumerable<KeyValuePair<TopicPartition, long>> there, MirrorStatus status) =>
             there.Any(end => end.Value > (status.Partitions.ElementAtOrDefault(end.Key.Partition)?.Offset ?? 0));
 
-        async Task<ILookup<TopicId, KeyValuePair<TopicPartition, long>>> TryReadEndsAsync(Predicate<(StoredMirror Mirror, MirrorStatus Status)> isAsked)
+        async Task<ILookup<TopicId, KeyValuePair<TopicPartition, long>>> TryReadEndsAsync(
+            Predicate<(StoredMirror Mirror, MirrorStatus Status)> isAsked)
         {
             Dictionary<TopicPartition, long> read = [];
             try

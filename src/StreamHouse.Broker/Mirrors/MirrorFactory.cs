@@ -30,7 +30,8 @@ internal sealed record MirrorSource(string ClusterId, RemoteTopic Topic, IReadOn
         foreach (IGrouping<int, int> led in Enumerable.Range(0, starts.Length).GroupBy(p => Topic.Leaders[p].Broker))
         {
             using IRemoteBroker broker = await ConnectAsync(remote, led.Key, ct);
-            foreach ((int partition, RemoteOffset start) in led.Zip(await broker.FindOffsetsAsync([.. led.Select(p => At(p, 0))], isEarliest: true, ct)))
+            foreach ((int partition, RemoteOffset start) in led.Zip(
+                await broker.FindOffsetsAsync([.. led.Select(p => At(p, 0))], isEarliest: true, ct)))
             {
                 starts[partition] = start is { Problem: null, Offset: >= 0 } ? start.Offset
                     : throw new LinkException(start.Problem ?? "The source names no log start.");

@@ -14,7 +14,7 @@ internal static class RecordSample
 {
     private const int PartitionsMax = 16, OffsetsMax = 100, BytesMax = 256 << 10;
 
-    /// <summary>Names a schema that the catalog lacks. Keys or values count only if all of them name one: a few can begin with a zero by chance.</summary>
+    /// <summary>Names a schema that the catalog lacks. Keys or values count only if all name one: some begin with a zero by chance.</summary>
     /// <exception cref="BrokerException">A partition cannot be read.</exception>
     public static async Task<string?> FindUnknownAsync(IBroker broker, TopicId topic, Catalog catalog, CancellationToken ct)
     {

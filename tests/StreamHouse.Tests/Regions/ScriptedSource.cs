@@ -76,7 +76,8 @@ internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
     }
 
     public Task<IReadOnlyList<RemoteGroup>?> ListGroupsAsync(CancellationToken ct) => Task.FromResult<IReadOnlyList<RemoteGroup>?>(
-        [.. Groups.Union(Commits.Keys.Select(c => c.Group)).Union(ShareGroups).Except(Hidden).Select(g => new RemoteGroup(g, ShareGroups.Contains(g)))]);
+        [.. Groups.Union(Commits.Keys.Select(c => c.Group)).Union(ShareGroups).Except(Hidden)
+            .Select(g => new RemoteGroup(g, ShareGroups.Contains(g)))]);
 
     public async Task<IReadOnlyList<RemoteCommit>> ReadCommitsAsync(string group, IReadOnlyList<RemotePartition>? partitions, CancellationToken ct) =>
         partitions is not null ? throw new LinkException("It would answer for each partition.")
