@@ -39,6 +39,9 @@ public sealed record BrokerPorts(
     /// <summary>Whether <see cref="Objects"/> keeps objects with parked keys on the servers' disks, so that they need no bucket.</summary>
     public bool CanPark { get; init; }
 
+    /// <summary>Tells whether this server's folder has parked objects. Null unless it holds replicas in a fleet.</summary>
+    public Func<Task<bool>>? HasParkedObjects { get; init; }
+
     /// <summary>Wraps the store from which readers load blocks of segments. Null without a disk cache.</summary>
     public Func<IObjectStore, IObjectStore>? CacheReads { get; init; }
 

@@ -300,6 +300,14 @@ public sealed class Admin : IAdmin
         return _caller.CallAsync(ClusterService.ChangeSettings, request, isRepeatable: true, ct);
     }
 
+    /// <summary>Says whether a Kafka Streams application may read a split topic below its split offsets, out of order. Its group need not exist.</summary>
+    public Task AllowUnorderedSplitsAsync(string group, bool isAllowed, CancellationToken ct = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(group);
+        ChangeSettingsRequest request = new() { Group = group, Set = { ["streamhouse.split.allow.unordered"] = isAllowed ? "true" : "false" } };
+        return _caller.CallAsync(ClusterService.ChangeSettings, request, isRepeatable: true, ct);
+    }
+
     internal async Task<(ListOffsetsResponse Answer, ReadConsistency Reached)> AskOffsetsAsync(
         string topic, OffsetSpec offset, IReadOnlyCollection<int>? partitions, CancellationToken ct)
     {

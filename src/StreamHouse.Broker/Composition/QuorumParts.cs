@@ -34,7 +34,10 @@ internal sealed class QuorumParts
             Keeper = new QuorumKeeper(services, table, planner, fleet.Session, announce, stop);
         }
         FollowedBytes = () => table?.FollowedBytes ?? 0;
-        Survey = new ReplicaSurvey(table, ports.PeerCalls, groups => TailUploads.Start(led, uploads.Local, groups));
+        Survey = new ReplicaSurvey(table, ports.PeerCalls, groups => TailUploads.Start(led, uploads.Local, groups))
+        {
+            HasParkedObjects = ports.HasParkedObjects,
+        };
         Admin = new ReplicaAdmin(ports.Metadata, cluster, Rules, Survey, table, announce, ports.Clock, logger);
     }
 

@@ -80,7 +80,7 @@ internal sealed class ChildReviews(ChildJudge judge, GroupOffsets offsets, ITopi
             {
                 return $"Topic '{topic.Name}' was split, and the group has not finished partition {waiting.Values.First().Parent} up to its split. "
                     + "Kafka Streams would read keys out of order, and keep the state of a key in two tasks. Reset the group's offsets to the "
-                    + $"end, or accept that with the group setting {GroupSettings.UnorderedSplitsName}=true.";
+                    + $"end, or accept that with 'streamctl group allow-unordered', which sets {GroupSettings.UnorderedSplitsName}=true.";
             }
         }
         return null;

@@ -83,6 +83,10 @@ public sealed record ReplicaSet(IReadOnlyList<ReplicaKey> Founders, IReadOnlyLis
         };
     }
 
+    /// <summary>Like <see cref="MoveTo"/>, for an operator. It ends the default factor. A finished filling stays no move to undo.</summary>
+    internal ReplicaSet Choose(IReadOnlyList<int> holders, long epoch) =>
+        (Step == MoveStep.None && WasFilled() ? this with { Previous = [] } : this).MoveTo(holders, epoch) with { HasDefaultFactor = false };
+
     /// <summary>Wants the holders from before the present move again. They still have their replicas.</summary>
     internal ReplicaSet Cancel(long epoch) => MoveTo(Previous, epoch) with { Step = MoveStep.None, Previous = [], Preferred = Previous[0] };
 

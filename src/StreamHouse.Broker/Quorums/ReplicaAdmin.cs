@@ -71,7 +71,7 @@ internal sealed class ReplicaAdmin(
         Placement placement = new(view);
         ThrowFirst(await ChangeAsync(
             PartitionsOf(view.Topics[topic]),
-            (_, row, _) => row.Replicas!.MoveTo(placement.Resize(row.Replicas.WantedHolders(), factor), row.Epoch) with { HasDefaultFactor = false },
+            (_, row, _) => row.Replicas!.Choose(placement.Resize(row.Replicas.WantedHolders(), factor), row.Epoch),
             ct));
         return factor;
     }
@@ -184,7 +184,7 @@ internal sealed class ReplicaAdmin(
             ? throw new BrokerException(
                 BrokerErrorCode.InvalidReplicationFactor,
                 $"The move would change the replication factor from {present.Wanted.Count} to {holders.Count}.")
-            : present.MoveTo(holders, row.Epoch) with { IsPinned = true, HasDefaultFactor = false };
+            : present.Choose(holders, row.Epoch) with { IsPinned = true };
     }
 
     // Leaders change the rows too. A change that has lost against one is computed again.

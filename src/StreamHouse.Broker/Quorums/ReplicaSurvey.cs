@@ -13,6 +13,9 @@ namespace StreamHouse.Broker.Quorums;
 /// <param name="table">This server's replicas. Null if it holds none.</param>
 internal sealed partial class ReplicaSurvey(ReplicaTable? table, IPeerCalls? peers, Func<IReadOnlyList<long>, TailEnd[]> startUploads)
 {
+    /// <summary>See <see cref="BrokerPorts.HasParkedObjects"/>.</summary>
+    public Func<Task<bool>>? HasParkedObjects { get; init; }
+
     /// <summary>Returns null if the server does not answer.</summary>
     public async Task<SurveyAnswer?> AskAsync(ClusterNode node, SurveyQuestion question, CancellationToken ct) =>
         node.Session.Holder == table?.Holder ? await AnswerAsync(question)
@@ -21,13 +24,18 @@ internal sealed partial class ReplicaSurvey(ReplicaTable? table, IPeerCalls? pee
             ? JsonSerializer.Deserialize(answer, Json.Default.SurveyAnswer)
             : null;
 
-    /// <summary>Finds the holders whose sessions have outlived their processes or their logs, or that cannot be reached.</summary>
-    public async Task<int[]> FindSilentAsync(IEnumerable<ClusterNode> servers, CancellationToken ct) =>
-    [
-        .. (await TaskWaits.AllAsync(servers.Where(n => n.Session.Holder != 0).Select(async n =>
-            await AskAsync(n, new([]), ct) is { } answer && (answer.Holder ?? n.Session.Holder) == n.Session.Holder ? 0 : n.Session.Holder)))
-            .Where(holder => holder != 0),
-    ];
+    /// <summary>
+    /// Asks all holders. The silent ones cannot be reached, or their sessions have outlived their processes or their logs. The others tell whether
+    /// they have parked objects.
+    /// </summary>
+    public async Task<(int[] Silent, bool HasParked)> CallHoldersAsync(IEnumerable<ClusterNode> servers, CancellationToken ct)
+    {
+        var answers = await TaskWaits.AllAsync(servers.Where(n => n.Session.Holder != 0).Select(
+            async n => (n.Session.Holder, Answer: await AskAsync(n, new([]) { AsksForParked = true }, ct))));
+        return (
+            [.. answers.Where(a => a.Answer is null || (a.Answer.Holder ?? a.Holder) != a.Holder).Select(a => a.Holder)],
+            answers.Any(a => a.Answer is { HasParked: true }));
+    }
 
     public async Task<byte[]> AnswerAsync(byte[] question) => JsonSerializer.SerializeToUtf8Bytes(
         await AnswerAsync(JsonSerializer.Deserialize(question, Json.Default.SurveyQuestion)!), Json.Default.SurveyAnswer);
@@ -49,6 +57,7 @@ internal sealed partial class ReplicaSurvey(ReplicaTable? table, IPeerCalls? pee
         return new SurveyAnswer([.. question.LagsOf.Select(group => table?.Find(group)?.Lags)], logs)
         {
             Holder = table?.Holder ?? 0,
+            HasParked = question.AsksForParked && HasParkedObjects is { } look && await StorageFaults.TranslateAsync(look),
             Uploads = question.UploadsOf is { } groups ? startUploads(groups) : null,
         };
     }
@@ -70,6 +79,8 @@ internal sealed record SurveyQuestion(IReadOnlyList<long> LagsOf, SurveyedPartit
 {
     /// <summary>The groups whose tails the leader should upload now.</summary>
     public IReadOnlyList<long>? UploadsOf { get; init; }
+
+    public bool AsksForParked { get; init; }
 }
 
 internal sealed record SurveyedPartition(Guid Topic, int Partition, long TieredEnd);
@@ -81,6 +92,9 @@ internal sealed record SurveyAnswer(IReadOnlyList<ReplicaLag[]?> Lags, IReadOnly
 
     /// <summary>The log of the server that answers. 0 if it has none, and null from an older version.</summary>
     public int? Holder { get; init; }
+
+    /// <summary>Whether it has parked objects, if the question asks that.</summary>
+    public bool HasParked { get; init; }
 }
 
 /// <summary>The high watermark of a group, as the leader of an epoch has it.</summary>

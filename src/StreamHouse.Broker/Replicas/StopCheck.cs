@@ -28,6 +28,9 @@ internal sealed class StopCheck(NodesReport? nodes, ClusterView view)
     /// <summary>The holders that have a session, but have not answered just now. Their replicas do not count.</summary>
     public IReadOnlyCollection<int> SilentHolders { get; init; } = [];
 
+    /// <summary>Whether some holder of a fleet has parked objects. Any other one may have their last further copy, and nothing repairs those.</summary>
+    public bool HasParkedObjects { get; init; }
+
     /// <summary>Judges one node, or each by itself if the name is null.</summary>
     /// <exception cref="BrokerException">The name is unknown.</exception>
     public IReadOnlyList<NodeVerdict> Judge(string? name)
@@ -84,7 +87,7 @@ internal sealed class StopCheck(NodesReport? nodes, ClusterView view)
         }
         return Array.Find(_present, n => n.Name == name) is { } node
             ? [CheckVote(node), CheckSight(node), .. CheckReplicas(name), CheckCopies(node), CheckLost()]
-            : CheckReplicas(name);
+            : [.. CheckReplicas(name), CheckParked(name)];
     }
 
     // A voter that has left keeps its place in the majority until its seat has moved.
@@ -157,6 +160,10 @@ internal sealed class StopCheck(NodesReport? nodes, ClusterView view)
         static NodeObstacle OnlyCopies(long objects) =>
             new(NodeObstacle.Copies, $"It has the only copy of {objects} objects. Raise Objects:Copies, or let it leave.", BlocksStop: false);
     }
+
+    private NodeObstacle? CheckParked(string name) => !HasParkedObjects || view.Holders.All(h => h.AgentId != name) ? null : new(
+        NodeObstacle.Copies, "Records are parked in the servers' folders. Keep all folders until the bucket is back, and has taken them.",
+        BlocksStop: false);
 
     private NodeObstacle? CheckLost() => nodes!.LostObjects == 0 ? null : new(
         NodeObstacle.Copies, $"{nodes.LostObjects} objects have no sound copy. Keep all folders until you have restored them, or trimmed their records.",

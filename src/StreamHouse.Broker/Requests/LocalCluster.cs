@@ -45,7 +45,8 @@ internal sealed class LocalCluster(ClusterFollower? follower, ClusterMember? mem
             await StorageFaults.TranslateAsync(follower.ReadAsync).WaitAsync(ct);
         }
         ClusterView view = follower?.View ?? ClusterView.Unknown;
-        return new StopCheck(report, view) { SilentHolders = Survey is null ? [] : await Survey.FindSilentAsync(view.Nodes, ct) }.Judge(name);
+        (int[] silent, bool hasParked) = Survey is null ? ([], false) : await Survey.CallHoldersAsync(view.Nodes, ct);
+        return new StopCheck(report, view) { SilentHolders = silent, HasParkedObjects = hasParked }.Judge(name);
     }
 
     public string? ExplainLeave(string name) => follower is null ? null : new StopCheck(nodes: null, follower.View).ExplainLeave(name);

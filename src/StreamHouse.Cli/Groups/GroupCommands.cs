@@ -15,6 +15,7 @@ internal static class GroupCommands
             Lag(globals, terminal),
             DiagnoseCommand.Build(globals, terminal),
             ResetOffsetsCommand.Build(globals, terminal),
+            AllowUnordered(globals, terminal),
             Delete(globals, terminal),
         };
 
@@ -99,6 +100,42 @@ internal static class GroupCommands
             else
             {
                 GroupOutput.WriteLag(terminal, parse.GetValue(output), await MeasureAsync());
+            }
+            return ExitCode.Success;
+        });
+        return command;
+    }
+
+    private static HelpfulCommand AllowUnordered(GlobalOptions globals, Terminal terminal)
+    {
+        Argument<string> name = Name();
+        Option<bool> off = new("--off") { Description = "Refuse it again" };
+        Option<OutputFormat> output = Output.Option();
+        HelpfulCommand command = new(
+            "allow-unordered", "Lets a Kafka Streams application read a split topic below its split offsets, out of order",
+            "streamctl group allow-unordered billing")
+        {
+            name, off, output,
+        };
+        command.Check(parse => parse.GetValue(name) is "", "The name of a group is empty.");
+        command.SetAction(async (parse, ct) =>
+        {
+            await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
+            bool isAllowed = !parse.GetValue(off);
+            await client.Admin.AllowUnorderedSplitsAsync(parse.GetValue(name)!, isAllowed, ct);
+            if (parse.GetValue(output) == OutputFormat.Json)
+            {
+                Output.Json(terminal, json =>
+                {
+                    json.WriteStartObject();
+                    json.WriteString("group", parse.GetValue(name));
+                    json.WriteBoolean("allowsUnordered", isAllowed);
+                    json.WriteEndObject();
+                });
+            }
+            else
+            {
+                Output.Text(terminal, $"The group {(isAllowed ? "may" : "may not")} read split topics out of order.\n");
             }
             return ExitCode.Success;
         });

@@ -8,6 +8,8 @@ using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Rights;
 using StreamHouse.Services.Security.Web;
 using ClusterEvent = StreamHouse.Contracts.Cluster.ClusterEvent;
+using GroupName = StreamHouse.Contracts.Groups.GroupName;
+using GroupSettings = StreamHouse.Contracts.Groups.GroupSettings;
 
 namespace StreamHouse.FrontEnds.Grpc.Cluster;
 
@@ -105,6 +107,11 @@ internal sealed class ClusterService(IBroker broker, IHostApplicationLifetime li
 
     public override async Task<ChangeSettingsResponse> ChangeSettings(ChangeSettingsRequest request, ServerCallContext context)
     {
+        if (request.Group.Length > 0)
+        {
+            await Changes(context).ChangeGroupSettingsAsync(request.Group, ChangesOfGroup(request), context.CancellationToken);
+            return new ChangeSettingsResponse();
+        }
         await Changes(context).ChangeSettingsAsync(
             [
                 .. request.Unset.Select(name => KeyValuePair.Create(name, (string?)null)),
@@ -131,6 +138,16 @@ internal sealed class ClusterService(IBroker broker, IHostApplicationLifetime li
         await Changes(context).LeaveNodeAsync(nodes, request.Name, NullIfEmpty(request.Successor), request.Force, context.CancellationToken);
         return new LeaveNodeResponse();
     }
+
+    // The other settings of groups concern only Kafka's protocols, whose front end checks them.
+    private static Dictionary<string, string?> ChangesOfGroup(ChangeSettingsRequest request) =>
+        !GroupName.IsValid(request.Group)
+            ? throw new BrokerException(BrokerErrorCode.InvalidRequest, $"The id of a group has 1 to {GroupName.LengthMax} characters.")
+        : request is { Set.Count: 1, Unset.Count: 0 } && request.Set.TryGetValue(GroupSettings.UnorderedSplitsName, out string? value)
+            && value is "true" or "false"
+            ? new() { [GroupSettings.UnorderedSplitsName] = value == "true" ? value : null }
+        : throw new BrokerException(
+            BrokerErrorCode.InvalidConfig, $"For a group, this call can only set {GroupSettings.UnorderedSplitsName} to true or false.");
 
     private static string? NullIfEmpty(string text) => text.Length > 0 ? text : null;
 

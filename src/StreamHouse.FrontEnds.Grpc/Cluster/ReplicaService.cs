@@ -5,6 +5,7 @@ using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Inspection;
 using StreamHouse.Services.Replicas;
 using StreamHouse.Services.Security;
+using TopicDescription = StreamHouse.Contracts.Topics.TopicDescription;
 
 namespace StreamHouse.FrontEnds.Grpc.Cluster;
 
@@ -21,29 +22,22 @@ internal sealed class ReplicaService(IBroker broker) : Rpc.V1.ReplicaService.Rep
             Page.Of(request.Skip, request.HasLimit ? request.Limit : null), context.CancellationToken));
     }
 
-    public override async Task<ReplicaMoveResponse> MoveReplicas(MoveReplicasRequest request, ServerCallContext context)
-    {
-        await Changes(context).MoveAsync(await broker.RequireAsync(request.Topic), request.Partition, request.Agents, context.CancellationToken);
-        return new ReplicaMoveResponse();
-    }
+    public override Task<ReplicaMoveResponse> MoveReplicas(MoveReplicasRequest request, ServerCallContext context) => ChangeAsync(
+        request.Topic, request.Partition, topic => Changes(context).MoveAsync(topic, request.Partition, request.Agents, context.CancellationToken));
 
-    public override async Task<ReplicaMoveResponse> CancelMove(UndoMoveRequest request, ServerCallContext context)
-    {
-        await Changes(context).MoveAsync(await broker.RequireAsync(request.Topic), request.Partition, agents: null, context.CancellationToken);
-        return new ReplicaMoveResponse();
-    }
+    public override Task<ReplicaMoveResponse> CancelMove(UndoMoveRequest request, ServerCallContext context) => ChangeAsync(
+        request.Topic, request.Partition, topic => Changes(context).MoveAsync(topic, request.Partition, agents: null, context.CancellationToken));
 
-    public override async Task<ReplicaMoveResponse> RollBackMove(UndoMoveRequest request, ServerCallContext context)
-    {
-        await Changes(context).RollBackAsync(await broker.RequireAsync(request.Topic), request.Partition, context.CancellationToken);
-        return new ReplicaMoveResponse();
-    }
+    public override Task<ReplicaMoveResponse> RollBackMove(UndoMoveRequest request, ServerCallContext context) => ChangeAsync(
+        request.Topic, request.Partition, topic => Changes(context).RollBackAsync(topic, request.Partition, context.CancellationToken));
 
     public override async Task<SetReplicationFactorResponse> SetReplicationFactor(SetReplicationFactorRequest request, ServerCallContext context)
     {
-        int factor = await Changes(context).SetFactorAsync(
-            await broker.RequireAsync(request.Topic), request.ReplicationFactor, context.CancellationToken);
-        return new SetReplicationFactorResponse { ReplicationFactor = factor };
+        int factor = 0;
+        ReplicaMoveResponse moved = await ChangeAsync(
+            request.Topic, partition: null,
+            async topic => factor = await Changes(context).SetFactorAsync(topic, request.ReplicationFactor, context.CancellationToken));
+        return new SetReplicationFactorResponse { ReplicationFactor = factor, Warning = moved.Warning };
     }
 
     public override async Task<ElectLeadersResponse> ElectLeaders(ElectLeadersRequest request, ServerCallContext context)
@@ -61,4 +55,10 @@ internal sealed class ReplicaService(IBroker broker) : Rpc.V1.ReplicaService.Rep
         new(topic.Length > 0 ? await broker.RequireAsync(topic) : null, partition);
 
     private CheckedReplicas Changes(ServerCallContext context) => new(broker, context.Caller());
+
+    private async Task<ReplicaMoveResponse> ChangeAsync(string name, int? partition, Func<TopicDescription, Task> change)
+    {
+        TopicDescription topic = await broker.RequireAsync(name);
+        return new ReplicaMoveResponse { Warning = await FactorWatch.RunAsync(broker, topic, partition, () => change(topic)) ?? "" };
+    }
 }

@@ -88,6 +88,7 @@ internal sealed class RequestRights(IBroker broker) : Interceptor
         MoveReplicasRequest or UndoMoveRequest or SetReplicationFactorRequest => [new(Right.AlterCluster)],
         ElectLeadersRequest or RecoverPartitionRequest => [new(Right.AlterCluster)],
         ListSettingsRequest or ListServerSettingsRequest or ListQuotasRequest => [new(Right.DescribeClusterSettings)],
+        ChangeSettingsRequest { Group.Length: > 0 } r => [new(Right.AlterGroupSettings, r.Group)],
         ChangeSettingsRequest or ChangeQuotasRequest => [new(Right.AlterClusterSettings)],
         ListUsersRequest or ListAclsRequest => [new(Right.DescribeCluster)],
         AddUserRequest or RemoveUserRequest or AddAclsRequest or RemoveAclsRequest => [new(Right.AlterCluster)],

@@ -1,5 +1,6 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.Services.Inspection;
 using StreamHouse.Services.Replicas;
@@ -53,7 +54,10 @@ internal static class ReplicaEndpoints
     private static async Task<IResult> SetFactorAsync(string topic, HttpContext context, IBroker broker, CancellationToken ct)
     {
         TopicFactor asked = await JsonBody.ReadAsync(context, ApiJson.Context.TopicFactor);
-        int factor = await context.Changes().Replicas.SetFactorAsync(broker.RequireTopic(topic), asked.ReplicationFactor, ct);
+        int factor = 0;
+        await ChangeAsync(
+            context, broker, topic, partition: null,
+            async found => factor = await context.Changes().Replicas.SetFactorAsync(found, asked.ReplicationFactor, ct));
         return Results.Json(new TopicFactor { ReplicationFactor = factor }, ApiJson.Context.TopicFactor);
     }
 
@@ -64,19 +68,19 @@ internal static class ReplicaEndpoints
         {
             throw Arguments.Invalid("'agents' must contain names, not null.");
         }
-        await context.Changes().Replicas.MoveAsync(broker.RequireTopic(topic), partition, target.Agents, ct);
+        await ChangeAsync(context, broker, topic, partition, found => context.Changes().Replicas.MoveAsync(found, partition, target.Agents, ct));
         return Results.NoContent();
     }
 
     private static async Task<IResult> CancelAsync(string topic, int partition, HttpContext context, IBroker broker, CancellationToken ct)
     {
-        await context.Changes().Replicas.MoveAsync(broker.RequireTopic(topic), partition, agents: null, ct);
+        await ChangeAsync(context, broker, topic, partition, found => context.Changes().Replicas.MoveAsync(found, partition, agents: null, ct));
         return Results.NoContent();
     }
 
     private static async Task<IResult> RollBackAsync(string topic, int partition, HttpContext context, IBroker broker, CancellationToken ct)
     {
-        await context.Changes().Replicas.RollBackAsync(broker.RequireTopic(topic), partition, ct);
+        await ChangeAsync(context, broker, topic, partition, found => context.Changes().Replicas.RollBackAsync(found, partition, ct));
         return Results.NoContent();
     }
 
@@ -96,6 +100,16 @@ internal static class ReplicaEndpoints
         ElectionList list = new([.. elections.Select(
             e => new ElectionOutcome(e.Partition.Topic, e.Partition.Partition, e.Refusal?.Code.ToString(), e.Refusal?.Message))]);
         return Results.Json(list, ApiJson.Context.ElectionList);
+    }
+
+    // Most of these responses have no body, so the warning is a header.
+    private static async Task ChangeAsync(HttpContext context, IBroker broker, string name, int? partition, Func<TopicDescription, Task> change)
+    {
+        TopicDescription topic = broker.RequireTopic(name);
+        if (await FactorWatch.RunAsync(broker, topic, partition, () => change(topic)) is { } warning)
+        {
+            context.Response.Headers["StreamHouse-Warning"] = warning;
+        }
     }
 
     private static ReplicaScope ScopeOf(IBroker broker, string? topic, int? partition) =>

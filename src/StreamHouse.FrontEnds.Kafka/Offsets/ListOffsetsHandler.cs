@@ -49,7 +49,7 @@ internal sealed class ListOffsetsHandler(IBroker broker, KafkaOptions options, T
         OffsetPatience patience = new();
         ListOffsetsResponse.Partition[] found = await PartitionQuestions.AnswerAsync(
             questions, q => FindAsync(q, request, patience, call), call.Client.Closed);
-        await KeepPromisesAsync(questions, found, call.ClientId);
+        await KeepPromisesAsync(questions, found, call);
         return new ListOffsetsResponse
         {
             Topics = [.. questions.Zip(found).GroupBy(a => a.First.Name, a => a.Second).Select(t => new ListOffsetsResponse.Topic
@@ -71,7 +71,7 @@ internal sealed class ListOffsetsHandler(IBroker broker, KafkaOptions options, T
         new() { PartitionIndex = partition, ErrorCode = error };
 
     // A member that resets to the start needs no promise, so its question removes it too.
-    private async ValueTask KeepPromisesAsync(List<Question> questions, ListOffsetsResponse.Partition[] found, string? clientId)
+    private async ValueTask KeepPromisesAsync(List<Question> questions, ListOffsetsResponse.Partition[] found, KafkaCall call)
     {
         Dictionary<TopicPartition, int> places = [];
         for (int i = 0; i < found.Length; i++)
@@ -84,7 +84,12 @@ internal sealed class ListOffsetsHandler(IBroker broker, KafkaOptions options, T
         }
         try
         {
-            foreach ((TopicPartition child, long end) in await _promises.TakeAsync([.. places.Keys], clientId))
+            Dictionary<TopicPartition, long> ends = await _promises.TakeAsync([.. places.Keys], call.ClientId);
+            Dictionary<TopicPartition, long> spared = call.Client.Topics.SparedEnds ?? [];
+
+            // kafka-go asks with version 1, first for the start and then for the end, whichever it needs.
+            call.Client.Topics.SparedEnds = call.Version <= 1 && questions is [{ Timestamp: -2 }] ? ends : null;
+            foreach ((TopicPartition child, long end) in ends.UnionBy(spared.Where(one => places.ContainsKey(one.Key)), one => one.Key))
             {
                 int at = places[child];
                 if (questions[at].Timestamp == -1 && end < found[at].Offset)

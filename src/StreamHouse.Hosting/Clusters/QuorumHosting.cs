@@ -56,7 +56,12 @@ internal sealed class QuorumHosting(Surroundings host, DataFolder? folder, Liste
                 undo.Add(() => new(tasks.StopAsync()));
                 new Unparking(broker.Server.Status.ClusterId, files, disks, bucket, new SystemRandomSource(), tasks).Start();
             }
-        });
+        })
+        {
+            HasParkedObjects = files is null || host.Node is not null ? null
+                : async () => started is { } broker
+                    && await files.ListAsync($"{broker.Server.Status.ClusterId:D}/", null, 1, CancellationToken.None) is [_],
+        };
     }
 
     private static IEnumerable<(ReplicaHolder, bool)> ListHolders(IClusterView? view) =>

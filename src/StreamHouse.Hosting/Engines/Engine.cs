@@ -166,6 +166,7 @@ internal sealed class Engine : IAsyncDisposable
             Replicas = quorum?.Replicas,
             Objects = quorum?.Parking ?? stores.Objects,
             CanPark = quorum?.Parking is not null,
+            HasParkedObjects = quorum?.HasParkedObjects,
             ClusterSize = host.Node is { } node ? node.MeasureCluster : null,
             Nodes = host.Node?.Admin,
             MetadataWriteDuration = host.Node is { } writing ? writing.MeasureWrite : null,

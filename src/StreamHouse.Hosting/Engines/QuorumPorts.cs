@@ -8,4 +8,8 @@ namespace StreamHouse.Hosting.Engines;
 /// <param name="Replicas">Null if the server holds none.</param>
 /// <param name="Parking">The bucket together with the objects that are parked on the servers' disks. Null without a bucket.</param>
 /// <param name="OnStarted">Called when the engine has verified its stores.</param>
-internal sealed record QuorumPorts(IReplicaHost? Replicas, IObjectStore? Parking, Action<LocalBroker> OnStarted);
+internal sealed record QuorumPorts(IReplicaHost? Replicas, IObjectStore? Parking, Action<LocalBroker> OnStarted)
+{
+    /// <summary>See <see cref="BrokerPorts.HasParkedObjects"/>.</summary>
+    public Func<Task<bool>>? HasParkedObjects { get; init; }
+}

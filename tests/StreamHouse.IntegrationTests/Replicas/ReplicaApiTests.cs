@@ -40,6 +40,11 @@ public sealed class ReplicaApiTests(ReplicaCluster cluster) : IClassFixture<Repl
             .Output.ShouldMatch(@"f/1 +active +(\w) +zone-\1 +leader +yes +0");
         JsonNode page = await SendAsync("GET /v1/cluster/replicas?topic=f&skip=1");
         ((int)page["total"]!, (int)page["partitions"]!.AsArray().Single()!["partition"]!).ShouldBe((2, 1));
+        (await AnswerAsync("no", "from 3 replicas to 1. One lost disk", "topic alter f --replication-factor 1")).ShouldBe(1);
+        (await AnswerAsync("no", "[y/N]", "partition reassign f/1 --to a")).ShouldBe(1);
+        using HttpClient http = new();
+        using HttpResponseMessage undone = await http.DeleteAsync(new Uri(cluster["a"].Http, "/v1/cluster/replicas/f/1/last-move"));
+        undone.Headers.GetValues("StreamHouse-Warning").Single().ShouldContain("falls from 3 to 1");
         ((int)(await SendAsync("""PUT /v1/cluster/replicas/f {"replicationFactor":1}"""))["replicationFactor"]!).ShouldBe(1);
         await cluster.UntilAsync(new("f", 0), p => p.Replicas.Count == 1);
         ((int)(await SendAsync("GET /v1/topics/f"))["replicationFactor"]!).ShouldBe(1);
@@ -197,15 +202,18 @@ public sealed class ReplicaApiTests(ReplicaCluster cluster) : IClassFixture<Repl
         return string.Join(' ', values);
     }
 
-    private async Task<int> AnswerRecoveryAsync(string answer)
+    private Task<int> AnswerRecoveryAsync(string answer) => AnswerAsync(answer, "Type 'yes' to recover 1 partition", "partition recover --all-offline");
+
+    private async Task<int> AnswerAsync(string answer, string question, string line)
     {
         using MemoryStream input = new(Encoding.UTF8.GetBytes($"{answer}\n"));
         await using StringWriter error = new();
         int exitCode = await Streamctl.RunAsync(
-            ["partition", "recover", "--all-offline", "--addr", cluster["a"].Grpc, "--timeout", "60s"],
-            new Terminal { Input = input, Output = Stream.Null, Error = error, IsInputInteractive = true }, TestContext.Current.CancellationToken);
+            [.. line.Split(' '), "--addr", cluster["a"].Grpc, "--timeout", "60s"],
+            new Terminal { Input = input, Output = Stream.Null, Error = error, IsInputInteractive = true, IsErrorInteractive = true },
+            TestContext.Current.CancellationToken);
         TestContext.Current.TestOutputHelper?.WriteLine(error.ToString());
-        error.ToString().ShouldContain("Type 'yes' to recover 1 partition");
+        error.ToString().ShouldContain(question);
         return exitCode;
     }
 

@@ -12,7 +12,7 @@ public sealed class CommandLineTests
         "", "topic", "topic create", "topic list", "topic describe", "topic alter", "topic trim", "topic delete", "produce", "consume", "offsets",
         "group", "group list", "group describe", "group lag", "group reset-offsets", "group delete", "segment", "segment list", "segment dump",
         "wal", "wal dump", "wal verify", "status", "bench", "bench produce", "bench consume", "completion", "help",
-        "node list", "node join", "node leave", "node replace",
+        "node list", "node join", "node leave", "node replace", "group allow-unordered",
     ];
 
     [Theory]

@@ -59,6 +59,15 @@ public sealed class NodeCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_group_gets_and_loses_the_permission_to_read_splits_out_of_order()
+    {
+        (await RunAsync("group allow-unordered app")).ExitCode.ShouldBe(0);
+        _broker.Cluster.Settings.Groups.Of("app")["streamhouse.split.allow.unordered"].ShouldBe("true");
+        (await RunAsync("group allow-unordered app --off")).ExitCode.ShouldBe(0);
+        _broker.Cluster.Settings.Groups.Groups.ShouldBeEmpty();
+    }
+
+    [Fact]
     public async Task List_shows_seats_missing_copies_and_lost_objects()
     {
         NodeReport emptied = Voter(4) with { Name = "node-2", IsFull = true, Progress = "Refilling." };

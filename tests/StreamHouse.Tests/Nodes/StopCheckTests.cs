@@ -34,6 +34,7 @@ public sealed class StopCheckTests
         Judge(Counted() with { LostObjects = 1 }, Whole).ShouldBe("copies?");
 
         new StopCheck(null, ViewOf(Whole)) { SilentHolders = [2] }.Judge(null).Select(v => v.MayStop).ShouldBe([false, true, false]);
+        new StopCheck(null, ViewOf(Whole)) { HasParkedObjects = true }.Judge(null).ShouldAllBe(v => v.MayStop && !v.MayWipe);
 
         static string Judge(NodesReport? nodes, ReplicaSet replicas) => string.Join(
             ' ', new StopCheck(nodes, ViewOf(replicas)).Judge("node-1").Single().Obstacles.Select(o => o.Kind + (o.BlocksStop ? "" : "?")));
@@ -67,6 +68,8 @@ public sealed class StopCheckTests
         Describe(filling).IsUnderReplicated.ShouldBeTrue();
         Describe(filling.Settle()).FormerAgents.ShouldBeEmpty();
         Describe(filling.Settle() with { HasDefaultFactor = false }).FormerAgents.ShouldBe(["node-1"]);
+        Describe(filling.Settle().Choose([3, 2, 1], epoch: 1)).FormerAgents.ShouldBeEmpty("A new order, or the same factor, is no move.");
+        Describe(filling.Settle().Choose([2], epoch: 1)).FormerAgents.Count.ShouldBe(3);
 
         static PartitionReplicas Describe(ReplicaSet replicas) => ViewOf(replicas).ReplicasOf(new(Topic.Id, 0))!;
     }

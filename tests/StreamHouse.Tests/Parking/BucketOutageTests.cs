@@ -48,6 +48,10 @@ public sealed class BucketOutageTests
             await WriteAsync(servers, "a", tails: (double)RecordBytes / TailBytes);
         }
         ParkedFiles(servers).Sum(file => new FileInfo(file).Length).ShouldBeGreaterThan(3 * TailBytes);
+        if (isFleet)
+        {
+            (await client.Nodes.CheckEachAsync()).ShouldAllBe(check => !check.MayWipe && check.Obstacles.Any(o => o.Kind == "copies"));
+        }
 
         // The next leader has nothing in its cache, and needs the producers' state from a parked object.
         string leader = (await client.Replicas.DescribeAsync(new(TestCluster.Topic, 0))).Leader ?? "a";
@@ -64,6 +68,8 @@ public sealed class BucketOutageTests
             return bucket.Keys.Any(key => key.EndsWith(".seg", StringComparison.Ordinal) && !SegmentKeys.IsParked(key));
         });
         await Eventually.TrueAsync(() => ParkedFiles(servers).Length == 0);
+        await using StreamHouseClient later = servers.Connect(survivor);
+        await Eventually.TrueAsync(async () => !isFleet || (await later.Nodes.CheckAsync(leader)).MayWipe);
         await servers.StartAsync("api", "Role=Api", "Cluster:HoldsReplicas");
         await ShouldReadAllAsync(servers, "api");
         bucket.Calls.ShouldContain(call => call.Method == "GET" && SegmentKeys.IsParked(call.Key));

@@ -24,11 +24,15 @@ public sealed class ParkedObjectTests : INodeLinks
     private readonly byte[] _segment;
     private int[] _silent = [];
     private int[] _full = [];
+    private int _factor = 3;
 
     public ParkedObjectTests()
     {
         _disks = new(
-            this, () => _files.Select((_, i) => (new ReplicaHolder(i + 1, $"{i}", i, $"{Math.Max(2, i)}", $"{i}"), true)), PacedClock.Instance);
+            this, () => _files.Select((_, i) => (new ReplicaHolder(i + 1, $"{i}", i, $"{Math.Max(2, i)}", $"{i}"), true)), PacedClock.Instance)
+        {
+            FindFactor = () => _factor,
+        };
         _store = new(_bucket, _disks);
         using SegmentWorld world = new();
         _segment = [.. SegmentWorld.Build(1, world.Slice(0, 1, null, SegmentWorld.Batch(0, 100, 0))).Content.SelectMany(piece => piece.ToArray())];
@@ -60,6 +64,17 @@ public sealed class ParkedObjectTests : INodeLinks
         _full = [0];
         await _store.PutAsync(Key, [_segment], None);
         (await HoldersAsync()).ShouldBe([1, 2]);
+    }
+
+    [Fact]
+    public async Task At_factor_5_a_put_needs_three_copies_and_makes_five()
+    {
+        (_factor, _silent) = (5, [0, 1, 2]);
+        await Should.ThrowAsync<ObjectStoreException>(_store.PutAsync(Key, [_segment], None));
+
+        _silent = [];
+        await _store.PutAsync(Key, [_segment], None);
+        (await HoldersAsync()).ShouldBe([0, 1, 2, 3, 4]);
     }
 
     [Fact]

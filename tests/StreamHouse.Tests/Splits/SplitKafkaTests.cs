@@ -80,9 +80,10 @@ public sealed class SplitKafkaTests
     }
 
     [Theory]
-    [InlineData(-1, 1)]
-    [InlineData(-2, 0)]
-    public async Task New_group_starts_a_child_as_if_it_had_got_it_when_it_joined(long reset, long start)
+    [InlineData(2, new long[] { -1, -1 }, new long[] { 1, 2 })]
+    [InlineData(2, new long[] { -2, -1 }, new long[] { 0, 2 })]
+    [InlineData(1, new long[] { -2, -1, -1 }, new long[] { 0, 1, 2 })]
+    public async Task New_group_starts_a_child_as_if_it_had_got_it_when_it_joined(short version, long[] questions, long[] answers)
     {
         await using ListenerRig rig = await ListenerRig.StartAsync(broker: Quick);
         TopicDescription topic = await rig.CreateTopicAsync();
@@ -105,11 +106,14 @@ public sealed class SplitKafkaTests
             new() { GroupId = "g", Topics = [new() { Name = "t", PartitionIndexes = [1] }], RequireStable = true }, 7)).Topics[0].Partitions[0];
 
         (committed.CommittedOffset, committed.Metadata).ShouldBe((-1, ""));
-        (await ListAsync(reset), await ListAsync(-1)).ShouldBe((start, 2));
+        foreach ((long question, long answer) in questions.Zip(answers))
+        {
+            (await ListAsync(question)).ShouldBe(answer);
+        }
         broker.Cluster.Settings.Groups.Groups.ShouldBeEmpty();
 
         async Task<long> ListAsync(long timestamp) => (await client.CallAsync<ListOffsetsRequest, ListOffsetsResponse>(
-            new() { ReplicaId = -1, Topics = [new() { Name = "t", Partitions = [new() { PartitionIndex = 1, Timestamp = timestamp }] }] }, 2))
+            new() { ReplicaId = -1, Topics = [new() { Name = "t", Partitions = [new() { PartitionIndex = 1, Timestamp = timestamp }] }] }, version))
             .Topics[0].Partitions[0].Offset;
     }
 

@@ -110,6 +110,7 @@ internal static class GrpcRows
         Row("Cluster/ListSettings", new ListSettingsRequest(), OnCluster(DescribeConfigs)),
         Row("Inspection/ListServerSettings", new ListServerSettingsRequest(), OnCluster(DescribeConfigs)),
         Row("Cluster/ChangeSettings", new ChangeSettingsRequest(), OnCluster(AlterConfigs)),
+        Row("Cluster/ChangeSettings", new ChangeSettingsRequest { Group = Group }, OnGroup(AlterConfigs)),
 
         Row("Consumer/Fetch", new FetchRequest { Topic = Topic }, OnTopic(Read)),
         Row("Consumer/Fetch", rig => new FetchRequest { Topic = "other", TopicId = IdOf(rig) }, null, OnTopic(Read)),
