@@ -42,6 +42,10 @@ public sealed class RaftHost : IAsyncDisposable
         Span<byte> disk = stackalloc byte[16];
         ports.FillRandom(disk);
         _identity = new(options.ClusterId, options.Node, stored.GetValueOrDefault(NodeIdentity.Group), new Guid(disk), _writer.WriteAsync);
+        if (options.Managed is not null)
+        {
+            _identity.CountStart(new Guid(disk));
+        }
         _groups = new(stored);
         _network = new(options, ports, _identity, _groups, logger, Fail);
         _writer.Start();
@@ -50,7 +54,7 @@ public sealed class RaftHost : IAsyncDisposable
     }
 
     /// <summary>Completes when the host has stopped. If it fails with a <see cref="ReplicaException"/>, end the process.</summary>
-    /// <remarks>A host stops when its log or a state machine throws, or when it finds that its log was wiped or is an old copy.</remarks>
+    /// <remarks>A host stops when its log or a state machine throws, or when its log was wiped, is an old copy, or contradicts a leader's.</remarks>
     public Task Completion { get; }
 
     /// <summary>Whether the node takes part in its groups. A node with a new log does so once a majority of its peers know that log.</summary>
@@ -166,18 +170,17 @@ public sealed class RaftHost : IAsyncDisposable
     }
 
     // Without the mark, a supervisor would restart the node, and it would vote without entries that it has acknowledged.
-    private InvalidDataException Condemn(IRaftLog log)
+    private InvalidDataException Condemn(IRaftLog log, string reason)
     {
-        const string Reason = "The log lacks entries that this node has acknowledged, so it is an old copy.";
         _writer.Stop();
         try
         {
-            log.Write([NodeIdentity.Verdict(Reason)]);
-            return new(Reason);
+            log.Write([NodeIdentity.Verdict(reason)]);
+            return new(reason);
         }
         catch (Exception e) when (e is IOException or InvalidOperationException or UnauthorizedAccessException)
         {
-            return new($"{Reason} Marking it has failed, so do not start it again.", e);
+            return new($"{reason} Marking it has failed, so do not start it again.", e);
         }
     }
 
@@ -186,9 +189,9 @@ public sealed class RaftHost : IAsyncDisposable
         Exception? failure = await _stop.Task.ConfigureAwait(_ports.KeepsContext);
         _groups.Stop();
         _clock.Stop();
-        if (_context is { IsManaged: true, HasLostLog: true })
+        if (_context.IsManaged && _identity.Reason is { } reason)
         {
-            failure = Condemn(log);
+            failure = Condemn(log, reason);
         }
         await _network.DisposeAsync();
         await (_listener?.DisposeAsync() ?? ValueTask.CompletedTask);

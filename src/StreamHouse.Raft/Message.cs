@@ -22,6 +22,7 @@ public enum MessageKind : byte
     VoteRefused = 6,
 
     /// <summary>Entries that follow the entry with Index and LogTerm. Without entries, it only checks that the receiver has that entry.</summary>
+    /// <remarks>Hint is 2^32 plus the checksum of that entry, or 0 if the leader has compacted it.</remarks>
     Append = 7,
 
     /// <summary>The sender's log equals the leader's up to Index, and is synced that far.</summary>

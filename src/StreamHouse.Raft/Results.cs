@@ -38,7 +38,10 @@ public enum StepResult
     /// <summary>An entry exceeds <see cref="RaftOptions.EntryBytesMax"/>. Give all replicas the same limit.</summary>
     EntryTooLarge,
 
-    /// <summary>The entries or the snapshot contradict a committed entry, or the term has another leader. Two groups may share one name.</summary>
+    /// <summary>
+    /// The entries or the snapshot contradict a committed entry or one of the same term, or the term has another leader. Replicas have come back
+    /// from copies, or two groups share one name.
+    /// </summary>
     Conflict,
 
     /// <summary>

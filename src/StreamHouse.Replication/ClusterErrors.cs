@@ -10,6 +10,11 @@ internal sealed class NodeRefusedException(NodeRefusal reason, string message, E
     public const string RecoverAlone =
         "This node is the only voter, so do not empty its folder. Copy the folder, and run 'streamhouse --recover' with the same settings.";
 
+    /// <summary>The advice for a folder that has what the other nodes have lost.</summary>
+    public const string ChooseHistory =
+        "To go on with this folder's history, stop all nodes, empty the others except for 'objects', and run 'streamhouse --recover' here. "
+        + "That drops what the others have written since. To accept the loss instead, empty this data folder except for 'objects', and start it again.";
+
     public NodeRefusal Reason => reason;
 }
 

@@ -17,9 +17,6 @@ internal sealed record GroupContext(
 
     public bool IsManaged => Options.Managed is not null;
 
-    /// <summary>Whether a leader has shown that this node lacks entries that it has acknowledged.</summary>
-    public bool HasLostLog { get; set; }
-
     public RaftOptions Core { get; } = CoreOf(Options);
 
     private static RaftOptions CoreOf(RaftHostOptions options)

@@ -104,10 +104,15 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
         }
         if (result == StepResult.LogLost)
         {
-            Context.HasLostLog = true;
-            throw new InvalidDataException(
-                $"Group {group} lacks entries that this node has acknowledged, so its log is an old copy. " +
-                "Start the node with a new id and an empty folder.");
+            throw Context.Network.Identity.Condemn(
+                $"Group {group} lacks entries that this node has acknowledged, so its log is an old copy.", isContradicted: false);
+        }
+        if (result == StepResult.Conflict)
+        {
+            throw Context.Network.Identity.Condemn(
+                $"The leader of group {group} contradicts this node's log, so other nodes have come back from copies. " +
+                "Acknowledged writes may exist only in this log, so keep a copy of it.",
+                isContradicted: true);
         }
         if (result == StepResult.Accepted && message.Kind == MessageKind.PreVoteRequest && node.Role == Role.Leader)
         {

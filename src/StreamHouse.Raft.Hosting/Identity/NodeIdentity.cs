@@ -7,6 +7,7 @@ namespace StreamHouse.Raft.Hosting.Identity;
 /// <remarks>
 /// An empty log gets a random disk id. Each node stores the first disk id that it hears from each peer, and refuses any other. A new log takes part
 /// only after a majority of its peers have stored its id. Two such majorities overlap, so only one disk is ever admitted for a node id.
+/// On a managed host, the disk id is a <see cref="StartChain"/>. Each node stores the newest one of each peer, and refuses one that lacks it.
 /// </remarks>
 internal sealed class NodeIdentity
 {
@@ -55,6 +56,12 @@ internal sealed class NodeIdentity
     /// <summary>Completes when the latest change is durable. A node neither sends nor accepts a greeting before that.</summary>
     public Task Stored { get; private set; } = Task.CompletedTask;
 
+    /// <summary>Why the log must never start again. Null if it may.</summary>
+    public string? Reason { get; private set; }
+
+    /// <summary>Whether the reason is that the others lack a part of this log. Otherwise this log is the old one.</summary>
+    public bool IsContradicted { get; private set; }
+
     /// <summary>The node that a log belongs to.</summary>
     public static NodeId NodeOf(StoredGroup stored)
     {
@@ -66,10 +73,48 @@ internal sealed class NodeIdentity
     /// <summary>The record that makes every later start of this log fail with the reason.</summary>
     public static LogRecord Verdict(string reason) => new(Group, LogRecordKind.Label, 0, 0, 0, Encoding.UTF8.GetBytes(reason));
 
-    /// <summary>Returns null if the greeting is meant for this node.</summary>
-    public Refusal? CheckAddress(Greeting greeting) => greeting.Cluster == _cluster && greeting.To == _self
-        ? null
-        : new($"This address belongs to node {_self} of cluster '{_cluster}'. Check the cluster id and the addresses of the peers.");
+    /// <summary>Notes why the log must never start again. Returns the failure with which the host must stop.</summary>
+    public InvalidDataException Condemn(string reason, bool isContradicted)
+    {
+        lock (_lock)
+        {
+            (Reason, IsContradicted) = Reason is null ? (reason, isContradicted) : (Reason, IsContradicted);
+        }
+        return new($"{reason} Start the node with a new id and an empty folder.");
+    }
+
+    /// <summary>Adds this start to the chain of a managed host. <see cref="Stored"/> completes when the peers may learn of it.</summary>
+    public void CountStart(Guid random)
+    {
+        lock (_lock)
+        {
+            _disks[_self] = StartChain.Of(_disks[_self]).Add(random).ToDisk();
+            Stored = Store();
+        }
+    }
+
+    /// <summary>Returns null if a managed host accepts the greeting. It does not wait for the disk, because the next start only knows less.</summary>
+    public Refusal? CheckChain(Greeting greeting)
+    {
+        if (CheckAddress(greeting) is { } refusal)
+        {
+            return refusal;
+        }
+        lock (_lock)
+        {
+            (StartChain known, StartChain chain) = (StartChain.Of(_disks.GetValueOrDefault(greeting.From)), StartChain.Of(greeting.Disk));
+            if (chain.Lacks(known))
+            {
+                return new($"Node {_self} knows a start of node {greeting.From} that its log lacks, so that log is an old copy.", IsWiped: true);
+            }
+            if (chain.Count > known.Count && greeting.From != _self)
+            {
+                _disks[greeting.From] = greeting.Disk;
+                Stored = Store();
+            }
+            return null;
+        }
+    }
 
     public Greeting GreetingFor(NodeId peer)
     {
@@ -125,6 +170,10 @@ internal sealed class NodeIdentity
             return true;
         }
     }
+
+    private Refusal? CheckAddress(Greeting greeting) => greeting.Cluster == _cluster && greeting.To == _self
+        ? null
+        : new($"This address belongs to node {_self} of cluster '{_cluster}'. Check the cluster id and the addresses of the peers.");
 
     private Task Store()
     {

@@ -38,6 +38,8 @@ internal sealed class PeerNetwork(
 
     public IHostPorts Ports => ports;
 
+    public NodeIdentity Identity => identity;
+
     public bool IsAdmitted => identity.IsAdmitted;
 
     public IReadOnlyList<PeerStatus> Status => [.. _peers.Select(p => new PeerStatus(p.Id, p.Control.IsOpen, p.Liveness.IsAlive, p.Refusal))];
@@ -166,7 +168,7 @@ internal sealed class PeerNetwork(
     public async Task<Refusal?> OnGreetingAsync(Greeting greeting)
     {
         Peer? peer = Find(greeting.From);
-        Refusal? refusal = options.Managed is null ? await identity.CheckAsync(greeting, isPeer: peer is not null) : identity.CheckAddress(greeting);
+        Refusal? refusal = options.Managed is null ? await identity.CheckAsync(greeting, isPeer: peer is not null) : identity.CheckChain(greeting);
         if (refusal is null)
         {
             peer?.Control.RetryNow();
@@ -231,7 +233,11 @@ internal sealed class PeerNetwork(
 
     public void OnRefused(NodeId peer, Refusal refusal)
     {
-        if (refusal.IsWiped && !IsAdmitted)
+        if (refusal.IsWiped && options.Managed is not null)
+        {
+            fail(identity.Condemn(refusal.Reason, isContradicted: false));
+        }
+        else if (refusal.IsWiped && !IsAdmitted)
         {
             fail(new InvalidDataException(refusal.Reason));
         }

@@ -33,6 +33,10 @@ internal sealed class Follower(Replica replica)
         {
             return Reject(append);
         }
+        if (HasOtherEntries(append))
+        {
+            return StepResult.Conflict;
+        }
         while (!entries.IsEmpty && Log.Has(entries[0].Index, entries[0].Term))
         {
             entries = entries[1..];
@@ -105,6 +109,17 @@ internal sealed class Follower(Replica replica)
     }
 
     private void Match(long index) => (_matched, _owesResponse) = (Math.Max(_matched, index), true);
+
+    // Replicas that come back from copies can elect a leader in a term that has had one. Index and term then name two entries.
+    private bool HasOtherEntries(in Message append)
+    {
+        bool differs = append.Hint >> 32 == 1 && Log.Entries.FingerprintAt(append.Index) is not 0 and long own && own != append.Hint;
+        foreach (ref readonly Entry entry in append.Entries.Span[..(int)Math.Clamp(Log.LastIndex - append.Index, 0, append.Entries.Length)])
+        {
+            differs |= Log.Entries.TermAt(entry.Index) == entry.Term && Log.Entries.FingerprintAt(entry.Index) != EntryList.FingerprintOf(entry);
+        }
+        return differs;
+    }
 
     private StepResult Reject(in Message append)
     {

@@ -66,9 +66,10 @@ internal sealed class Peers
                 return;
             }
             (ReadOnlyMemory<Entry> entries, long bytes) = isCheck ? default : NextBatch(previous);
-            long term = Log.Entries.TermAt(previous);
+            (long term, long print) = (Log.Entries.TermAt(previous), Log.Entries.FingerprintAt(previous));
             _replica.Send(
-                peer.Id, new Message { Kind = MessageKind.Append, Index = previous, LogTerm = term, Commit = Log.Commit, Entries = entries });
+                peer.Id,
+                new Message { Kind = MessageKind.Append, Index = previous, LogTerm = term, Commit = Log.Commit, Hint = print, Entries = entries });
             peer.SentCommit = Math.Max(peer.SentCommit, peer.Mode == ReplicationMode.Replicate ? Math.Min(Log.Commit, previous + entries.Length) : 0);
             if (!isCheck || peer.Mode == ReplicationMode.Probe)
             {

@@ -23,6 +23,8 @@ internal sealed class EntryList(long baseIndex, long baseTerm)
 
     public long SizeBytes { get; private set; }
 
+    public static long FingerprintOf(in Entry entry) => (1L << 32) | entry.Checksum;
+
     public static long SizeOf(ReadOnlySpan<Entry> entries)
     {
         long bytes = 0;
@@ -59,6 +61,9 @@ internal sealed class EntryList(long baseIndex, long baseTerm)
         }
         return Math.Max(low, 0);
     }
+
+    /// <summary>The checksum of an entry, as a number that is never 0. It is 0 if the list lacks the entry.</summary>
+    public long FingerprintAt(long index) => index > BaseIndex && index <= LastIndex ? FingerprintOf(Slice(index - 1, index).Span[0]) : 0;
 
     public void Append(in Entry entry)
     {

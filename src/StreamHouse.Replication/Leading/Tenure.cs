@@ -47,7 +47,14 @@ internal sealed class Tenure
     {
         await parts.Group.ReadBarrierAsync(CancellationToken.None);
         RaftSqlExecutor sql = new(parts.Tables, parts.Group, tasks);
-        await sql.WriteAsync(session => NewLeaderSql.Run(session, parts.Book.Options), CancellationToken.None);
+        Landmark begun = await sql.WriteAsync(
+            session =>
+            {
+                NewLeaderSql.Run(session, parts.Book.Options);
+                return Landmark.Read(session, parts.Book.Cluster.Generation);
+            },
+            CancellationToken.None);
+        parts.Book.Change(record => record with { Past = record.Past.Add(begun) });
         parts.Book.Adopt(await parts.Tables.File.ReadAsync(RosterSql.Read, CancellationToken.None));
         return new(term, sql, parts, tasks);
     }

@@ -12,11 +12,12 @@ internal static class FolderIdentity
 {
     /// <summary>Returns the record that a process begins with. It counts this start. Otherwise the last run would pass for that of a copy.</summary>
     /// <exception cref="NodeRefusedException">The folder is another node's, or has lost its record.</exception>
-    public static NodeRecord Read(NodeOptions options, NodePorts ports)
+    public static NodeRecord Read(NodeOptions options, NodePorts ports, Guid run)
     {
         INodeFolder? folder = ports.Folder;
         NodeRecord record = (folder is null ? null : ReadStored(options, folder)) ?? new(ports.Random.NextGuid(), options.Name, FolderStage.Ready);
-        return record.Id == 0 || record.Name == options.Name ? record with { Starts = record.Starts + 1 } : throw new NodeRefusedException(
+        NodeRecord started = record with { Starts = record.Starts + 1, Past = record.Past.Add(run) };
+        return record.Id == 0 || record.Name == options.Name ? started : throw new NodeRefusedException(
             NodeRefusal.Folder,
             $"The folder {folder!.Path} belongs to node '{record.Name}', not to '{options.Name}'. Correct DataDir or Cluster:AgentId. "
             + "A new node needs an empty folder, never a copy.");

@@ -47,8 +47,8 @@ internal sealed class MetadataReplica : IAsyncDisposable
     /// <summary>The present leadership of this node. Null while it takes no calls as the leader.</summary>
     public Tenure? Tenure => _tenure is { Tasks.Stopping.IsCancellationRequested: false } tenure && tenure.Term == Volatile.Read(ref _leadsTerm) ? tenure : null;
 
-    /// <exception cref="NodeRefusedException">The log or the file is damaged or missing.</exception>
-    public static async Task<MetadataReplica> OpenAsync(NodeParts node, INodeFolder folder, CancellationToken ct)
+    /// <exception cref="NodeRefusedException">The log or the file is damaged or missing, or contradicts the pasts of the others.</exception>
+    public static async Task<MetadataReplica> OpenAsync(NodeParts node, INodeFolder folder, NodePast[] others, CancellationToken ct)
     {
         RosterBook book = node.Book;
         if (book.Record.HasLog && !folder.HasLog)
@@ -61,6 +61,14 @@ internal sealed class MetadataReplica : IAsyncDisposable
         try
         {
             tables = OpenTables(folder);
+
+            // The leader could replace these tables by an image, without a look at them.
+            if (others.Length > 0 && tables.Applied > 0
+                && await tables.File.ReadAsync(session => Landmark.Read(session, book.Cluster.Generation), ct) is var end
+                && Array.Exists(others, past => past.Contradicts(end, book.Record.Past)))
+            {
+                throw book.Condemn(Verdicts.Contradicted, NodeRefusedException.ChooseHistory);
+            }
             replica = new(node, await RaftHost.StartAsync(OptionsOf(node), folder.OpenLog(), node.Ports.Raft!, ct), tables);
             book.Change(record => record.HasLog ? record : record with { HasLog = true });
             replica.Start();
@@ -231,6 +239,10 @@ internal sealed class MetadataReplica : IAsyncDisposable
         try
         {
             await _host.Completion;
+        }
+        catch (ReplicaException) when (_host.Network.Identity.IsContradicted)
+        {
+            _book.Condemn(Verdicts.Contradicted, NodeRefusedException.ChooseHistory);
         }
         catch (ReplicaException e) when (e.InnerException is { } cause && IsDamage(cause))
         {

@@ -45,11 +45,12 @@ internal sealed class NodeStart(NodeParts node, Action<MetadataReplica> opened)
     private async Task TakePartAsync(INodeFolder folder, Arrival arrival, CancellationToken ct)
     {
         await FinishStageAsync(folder, ct);
+        NodePast[] others = [];
         if (_book.Cluster.IsKnown)
         {
             // The number of this start must be durable before the leader learns it.
             _book.Change(record => record with { });
-            await arrival.CheckFolderAsync(ct);
+            others = await arrival.CheckFolderAsync(ct);
         }
         else if (await arrival.FindClusterAsync(ct) is { } card)
         {
@@ -65,13 +66,13 @@ internal sealed class NodeStart(NodeParts node, Action<MetadataReplica> opened)
         _book.IsChecked = true;
         if (_book.Id != 0)
         {
-            opened(_replica = await MetadataReplica.OpenAsync(node, folder, ct));
+            opened(_replica = await MetadataReplica.OpenAsync(node, folder, others, ct));
         }
         node.Finder.Start();
         await EnterAsync(ct);
         if (_replica is null)
         {
-            opened(_replica = await MetadataReplica.OpenAsync(node, folder, ct));
+            opened(_replica = await MetadataReplica.OpenAsync(node, folder, [], ct));
         }
         node.Keeper?.Start();
     }

@@ -29,7 +29,8 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
     public ReplicatedNode(NodeOptions options, NodePorts ports)
     {
         NodeTasks tasks = new(ports.Clock, ports.Loggers.CreateLogger<ReplicatedNode>(), Fail);
-        _book = new(options, ports.Folder, FolderIdentity.Read(options, ports), ports.Random.NextGuid(), Fail);
+        Guid run = ports.Random.NextGuid();
+        _book = new(options, ports.Folder, FolderIdentity.Read(options, ports, run), run, Fail);
         _parts = new(ports, _book, this, tasks, Failed);
         _start = new(_parts, replica => _replica = replica);
         Admin = new NodeAdmin(_parts);
@@ -139,7 +140,7 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
     private async Task<PooledBytes> GreetAsync(NodeCard other)
     {
         _book.Hear(other);
-        NodeCard card = _book.Describe();
+        NodeCard card = _book.Describe() with { Past = other.Id == 0 && _book is { HasEntered: true, Id: not 0 } ? _book.Record.Past : null };
         if (_replica is { } replica && !Failed.IsCompleted)
         {
             GroupStatus raft = await replica.GetStatusAsync();

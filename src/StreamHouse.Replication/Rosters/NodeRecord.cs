@@ -20,6 +20,8 @@ internal sealed record NodeRecord(Guid Folder, string Name, FolderStage Stage)
 
     public long Starts { get; init; }
 
+    public NodePast Past { get; init; } = NodePast.None;
+
     /// <summary>Whether the Raft log was created. Without this, a node would take a deleted log for a new one, and vote twice.</summary>
     public bool HasLog { get; init; }
 

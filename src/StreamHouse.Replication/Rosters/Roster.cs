@@ -86,6 +86,9 @@ internal sealed record NodeCard(string Name, Guid Run)
 
     public long Starts { get; init; }
 
+    /// <summary>Null unless the leader has accepted this process, and the receiver has not checked its own folder yet.</summary>
+    public NodePast? Past { get; init; }
+
     /// <summary>See <see cref="NodeOptions.DescribeShared"/>.</summary>
     public IReadOnlyDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>();
 

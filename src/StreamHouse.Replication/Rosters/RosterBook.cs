@@ -1,4 +1,5 @@
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Replication.Ports;
 
 namespace StreamHouse.Replication.Rosters;
@@ -73,6 +74,8 @@ internal sealed class RosterBook(NodeOptions options, INodeFolder? folder, NodeR
             NodeRecord next = change(_record);
             if (!ReferenceEquals(next, _record))
             {
+                Invariant.Check(next.Folder == _record.Folder && next.Starts == _record.Starts, "A process keeps its folder and its start.");
+                Invariant.Check(next.Cluster.Generation >= _record.Cluster.Generation, "The generation of a folder never falls.");
                 folder?.WriteRecord(next.Encode());
                 _record = next;
             }
@@ -104,6 +107,12 @@ internal sealed class RosterBook(NodeOptions options, INodeFolder? folder, NodeR
         if (card.Cluster != Cluster)
         {
             CompareGenerations(card);
+            return;
+        }
+
+        // The roster of an unchecked folder may be of another history. So may that of the others, and versions then compare nothing.
+        if (HasEntered ? card.Id == 0 : IsCopyOf(card.Roster) || Outruns(card))
+        {
             return;
         }
         bool hasMoved = NoteAddress(card);
@@ -142,10 +151,32 @@ internal sealed class RosterBook(NodeOptions options, INodeFolder? folder, NodeR
         {
             Condemn(Verdicts.Removed(me));
         }
-        else if (me.Starts >= _record.Starts && me.Run != run)
+        else
         {
-            Condemn(Verdicts.Outrun(me));
+            IsCopyOf(Roster);
         }
+    }
+
+    /// <summary>Ends the node if a roster names a start of this folder that the folder lacks.</summary>
+    private bool IsCopyOf(Roster? roster)
+    {
+        if (roster?.Find(Id) is not { State: not NodeState.Left } me || me.Run == run || !_record.Past.Lacks(me, _record.Starts))
+        {
+            return false;
+        }
+        Condemn(Verdicts.Outrun(me));
+        return true;
+    }
+
+    /// <summary>Ends the node if the cluster has accepted a copy of another folder, and has so forgotten a start that this node knows.</summary>
+    private bool Outruns(NodeCard card)
+    {
+        if (Id == 0 || card.Past is not { } past || Roster?.Find(card.Id) is not { } known || !past.Lacks(known, card.Starts))
+        {
+            return false;
+        }
+        Condemn(Verdicts.Contradicted, NodeRefusedException.ChooseHistory);
+        return true;
     }
 
     private bool NoteAddress(NodeCard card)
@@ -190,6 +221,10 @@ internal sealed class RosterBook(NodeOptions options, INodeFolder? folder, NodeR
 /// <summary>The reasons why a folder must not take part again.</summary>
 internal static class Verdicts
 {
+    public const string Contradicted =
+        "The other nodes lack changes that this node has seen committed, so some of them have come back from copies or snapshots. "
+        + "Acknowledged records may exist only in this folder, so keep a copy of it.";
+
     public static string Removed(RosterEntry node) =>
         $"This folder was node {node.Id} ('{node.Name}'), which has left the cluster or was replaced by an empty folder.";
 

@@ -90,6 +90,18 @@ public sealed class BadInputTests
     }
 
     [Fact]
+    public void Other_entry_with_the_same_index_and_term_is_a_conflict()
+    {
+        RaftNode node = Start(Stored(Log(1), 0));
+        var other = Entry.Create(1, 1, EntryKind.Command, "other"u8.ToArray());
+        Message probe = node.To(MessageKind.Append, 1, 3) with { Index = 1, LogTerm = 1 };
+
+        node.Step(node.To(MessageKind.Append, 1, 3) with { Entries = new[] { other } }).ShouldBe(StepResult.Conflict);
+        node.Step(probe with { Hint = (1L << 32) | other.Checksum }).ShouldBe(StepResult.Conflict);
+        node.Step(probe with { Hint = (1L << 32) | Log(1)[0].Checksum }).ShouldBe(StepResult.Accepted);
+    }
+
+    [Fact]
     public void Acknowledgement_beyond_the_log_commits_nothing()
     {
         RaftNode node = Start(Stored([], 0));

@@ -151,6 +151,24 @@ public sealed class ManagedHostTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Copy_that_lacks_a_start_stops_at_its_first_greeting()
+    {
+        string file = Directory.GetFiles(_hosts.FolderOf(2), "*.log").Single();
+        await _hosts[2].DisposeAsync();
+        byte[] old = File.ReadAllBytes(file);
+        await _hosts.StartAsync(2);
+        _hosts.Run(1, [Id(1), Id(2)]);
+        await Eventually.TrueAsync(() => _hosts[1].Peers is [{ IsAlive: true }], "the peer knows the second start");
+        await _hosts[2].DisposeAsync();
+        File.WriteAllBytes(file, old);
+
+        await _hosts.StartAsync(2);
+
+        (await TestCluster.FailureOf(_hosts[2].Completion)).Message.ShouldContain("knows a start of node 2");
+        (await Should.ThrowAsync<InvalidDataException>(_hosts.StartAsync(2))).Message.ShouldContain("old copy");
+    }
+
+    [Fact]
     public async Task Replicas_come_and_go_on_many_threads_while_the_addresses_change()
     {
         await Task.WhenAll(Enumerable.Range(1, 4).Select(group => Task.Run(async () =>

@@ -80,17 +80,20 @@ public sealed class TransportTests
         node.Commands.ShouldBe(["first", "second"]);
     }
 
-    [Fact]
-    public async Task Node_stops_when_its_leader_knows_of_acknowledged_entries_that_it_lacks()
+    [Theory]
+    [InlineData(MessageKind.Heartbeat, "old copy")]
+    [InlineData(MessageKind.Append, "contradicts this node's log")]
+    public async Task Node_stops_when_its_leader_knows_of_other_entries(MessageKind kind, string reason)
     {
         await using TestCluster cluster = new() { Size = 1 };
         TestNode node = await cluster.StartAsync(1);
         node.Host.AddPeer(new(2), cluster.AddressOf(2));
-        byte[] heartbeat = Encode(new() { Kind = MessageKind.Heartbeat, Term = 9, Index = 50 });
+        await cluster.WriteAsync("committed");
+        byte[] frame = Encode(new() { Kind = kind, Term = 9, Index = kind == MessageKind.Append ? 1 : 50, LogTerm = 9 });
 
-        await SendAsync(cluster.AddressOf(1), new("test", new(2), new(1), Guid.NewGuid()), heartbeat);
+        await SendAsync(cluster.AddressOf(1), new("test", new(2), new(1), Guid.NewGuid()), frame);
 
-        (await TestCluster.FailureOf(node.Host.Completion)).Message.ShouldContain("old copy");
+        (await TestCluster.FailureOf(node.Host.Completion)).Message.ShouldContain(reason);
     }
 
     [Fact, Full]

@@ -29,7 +29,7 @@ internal static class AllScenarios
             new UnsyncedBitFlips(), new ProvenBitFlips(), new LostLogFiles(), new Refusals(), new ForgottenProducers(), new SlowLine(),
             new UnnoticedMoves(), new FormerCoordinators(), new RestoredMetadata(isFleet: true), new RestoredMetadata(isFleet: false),
             .. OwnerScenarios.All,
-            new RecoveredCluster(), new DisksInTurn(), new LoneReplica(), new OneWrongClock(),
+            new RecoveredCluster(), new DisksInTurn(), new NodesFromCopies(), new LoneReplica(), new OneWrongClock(),
             .. NodeIncident.All, .. QuorumIncident.All, QuorumScale.Small, QuorumScale.Large,
             .. RecoveryIncident.All, .. MirrorScenario.Incidents, .. ActiveScenario.Incidents,
             .. BalanceScenarios.Incidents, .. ColdScenarios.Incidents, .. SplitScenarios.Incidents,

@@ -32,9 +32,11 @@ internal sealed class SimMetadataFile(SimMachine machine, SimImages images) : IM
 
     public Task<T> ReadAsync<T>(Func<SqlSession, T> work, CancellationToken ct) => new InlineSqlExecutor(Writer).ReadAsync(work, ct);
 
+    public IMetadataImage CopyNow() => images.Add(Live);
+
     public async Task<IMetadataImage> CopyAsync()
     {
-        IMetadataImage image = images.Add(Live);
+        IMetadataImage image = CopyNow();
         await Task.Delay(machine.Folder.CopyTime + (10 * machine.Folder.DrawSyncTime()), machine.Process.Clock);
         return image;
     }

@@ -21,5 +21,8 @@ public sealed class NodeScenarioTests
     public void The_wrong_clock_of_one_node_deletes_nothing() => SharedRuns.ShouldHold(new OneWrongClock().Name, 1);
 
     [Fact]
+    public void A_node_that_contradicts_the_past_of_the_others_takes_no_part() => SharedRuns.ShouldHold(new NodesFromCopies().Name, 1);
+
+    [Fact]
     public void A_PUT_on_a_node_that_has_left_fails_as_transient() => SharedRuns.ShouldHold(new RaftNodes().Name, 96);
 }

@@ -1,0 +1,102 @@
+using StreamHouse.Raft.Hosting.Logs;
+using StreamHouse.Replication;
+using StreamHouse.Replication.Ports;
+using StreamHouse.Simulation.Clusters.Checks;
+using StreamHouse.Simulation.Clusters.Machines;
+using StreamHouse.Simulation.Scenarios;
+
+namespace StreamHouse.Simulation.Clusters.Runs;
+
+/// <summary>A node comes back from a snapshot. Either the others know it better, or it forms a majority with a stale node.</summary>
+internal sealed class NodesFromCopies : Scenario
+{
+    public override string Name => "nodes from copies";
+
+    public override async Task RunAsync(SimRun run)
+    {
+        await RestartCopyAsync(run);
+        await OutvoteAsync(run, hasRestarted: false);
+        await OutvoteAsync(run, hasRestarted: true);
+    }
+
+    // The copy starts so often that its counter passes that of the lost run.
+    private static async Task RestartCopyAsync(SimRun run)
+    {
+        using SimCluster cluster = await StartAsync(run);
+        SimMachine copied = cluster.Machines[1];
+        Action restore = Snapshot(copied);
+        await RestartAsync(run, cluster, copied);
+        restore();
+        cluster.Wires.Isolate(copied, TimeSpan.FromSeconds(2.5));
+        for (int start = 0; start < 3; start++)
+        {
+            copied.Kill();
+            copied.Start();
+            await run.Kernel.DelayAsync(TimeSpan.FromSeconds(1));
+        }
+        await RequireRefusalAsync(run, copied, "a copy or an old backup");
+        cluster.Machines.ToList().ForEach(m => m.Kill());
+    }
+
+    private static async Task OutvoteAsync(SimRun run, bool hasRestarted)
+    {
+        using SimCluster cluster = await StartAsync(run);
+        SimMachine[] machines = [.. cluster.Machines.OrderBy(m => m != cluster.Leader)];
+        (SimMachine whole, SimMachine copied, SimMachine stale) = (machines[0], machines[1], machines[2]);
+        stale.Kill();
+        Action restore = Snapshot(copied);
+        await ClusterRun.OnAsync(whole, node => new MetadataClients(cluster).PrepareAsync(node.Metadata.Store));
+        if (hasRestarted)
+        {
+            await RestartAsync(run, cluster, copied);
+        }
+        whole.Kill();
+        restore();
+        copied.Start();
+        stale.Start();
+        await run.UntilAsync(() => copied.Serves && stale.Serves, "a majority that nobody contradicts");
+        whole.Start();
+        await RequireRefusalAsync(run, whole, "may exist only in this folder");
+        Require(whole.Node!.Inside.Replica is null && copied.Serves && stale.Serves, "Two histories have met in Raft.");
+        Array.ForEach(machines, m => m.Kill());
+    }
+
+    private static async Task<SimCluster> StartAsync(SimRun run)
+    {
+        SimCluster cluster = new(run.Kernel, new(3, 3));
+        Array.ForEach([cluster.Add(), cluster.Add(), cluster.Add()], machine => machine.Start());
+        await run.UntilAsync(cluster.IsSettled, "a cluster");
+        await run.Kernel.DelayAsync(TimeSpan.FromSeconds(2));
+        return cluster;
+    }
+
+    private static async Task RestartAsync(SimRun run, SimCluster cluster, SimMachine machine)
+    {
+        machine.Kill();
+        machine.Start();
+        await run.UntilAsync(() => machine.Serves && cluster.Leader is not null, "a restart");
+        await run.Kernel.DelayAsync(TimeSpan.FromSeconds(2));
+    }
+
+    private static async Task RequireRefusalAsync(SimRun run, SimMachine machine, string reason)
+    {
+        await run.UntilAsync(() => machine.Failure is not null, $"the refusal of {machine.Name}");
+        Require(
+            machine.Failure is NodeRefusedException && SimCluster.RecordOf(machine)!.Verdict?.Contains(reason, StringComparison.Ordinal) == true,
+            $"{machine.Name} has ended for another reason: {machine.Failure}");
+    }
+
+    private static Action Snapshot(SimMachine machine)
+    {
+        (byte[] record, LogRecord[] log) = (machine.Folder.ReadRecord()!, [.. machine.Folder.Log]);
+        IMetadataImage tables = machine.Folder.Metadata!.CopyNow();
+        return () =>
+        {
+            machine.Kill();
+            machine.Folder.WriteRecord(record);
+            machine.Folder.Log.Clear();
+            machine.Folder.Log.AddRange(log);
+            machine.Folder.Metadata.Install(tables);
+        };
+    }
+}
