@@ -92,7 +92,7 @@ public sealed class BadInputTests
     [Fact]
     public void Other_entry_with_the_same_index_and_term_is_a_conflict()
     {
-        RaftNode node = Start(Stored(Log(1), 0));
+        RaftNode node = Start(Stored(Log(1), 1));
         var other = Entry.Create(1, 1, EntryKind.Command, "other"u8.ToArray());
         Message probe = node.To(MessageKind.Append, 1, 3) with { Index = 1, LogTerm = 1 };
 
