@@ -20,13 +20,13 @@ internal sealed class LinkParts
         LinkServices services = new(
             core.Ports, core.Options.Regions, core.Catalog, core.Buffers, core.Loops, parts.AgentGroup ?? "", core.Logger<LinkKeeper>())
         {
+            Probe = new(core.Tiered, core.Buffers, core.Options.DecompressedBatchBytesMax, core.Ports.Clock),
             IsUpgraded = () => parts.Follower?.View.Nodes.Any(
                 static n => Version.TryParse(n.Session.Version, out Version? version) && version is { Major: 0, Minor: < 6 }) != true,
         };
         AsyncSignal wake = new(core.Ports.Clock);
         MergeMemory memory = new(core.Options.Regions.StateBytesMax);
-        RegionTopics regions = new(
-            services, core.Regions, new StateLoader(core.Tiered, memory, core.Options.DecompressedBatchBytesMax, core.Ports.Clock), wake.Set);
+        RegionTopics regions = new(services, core.Regions, new StateLoader(services.Probe, memory), wake.Set);
         Copiers copiers = new(services, parts.Writes.Uploads);
         MirrorViews views = new(services, copiers);
         MirrorFactory factory = new(services, parts.Topics);

@@ -1,4 +1,5 @@
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
 using StreamHouse.Records.Partitioning;
@@ -25,11 +26,19 @@ internal sealed class MergeState(TopicDescription topic, int partition, long rep
     private const long RemoteAheadMsMax = 100 * 365 * TimeSpan.MillisecondsPerDay;
     private const int RemoteReplicasMax = MergeHeader.ReplicasMax / 2;
 
+    // Each leader may add a provisional id to a key while a region is away. They must never fill its vector.
+    private const int ProvisionalReplicasMax = RemoteReplicasMax / 2;
+    private const long NotHeld = long.MinValue;
+
     private readonly MergeKind _kind = topic.Config.Merge;
     private readonly Dictionary<byte[], KeyEntry> _keys = new(KeyComparer.Instance);
     private long _seenClock;
     private long _bytes;
     private long _conflicts;
+    private long _provisional;
+    private long _heldSince = NotHeld;
+    private (long Offset, byte[]? Header) _loaded;
+    private volatile LoggedState? _last;
     private volatile int _tombstones;
     private volatile bool _isOutdated;
     private volatile bool _isReleased;
@@ -47,13 +56,34 @@ internal sealed class MergeState(TopicDescription topic, int partition, long rep
         set => _isOutdated = value;
     }
 
+    /// <summary>Since when local writes wait, as a timestamp. Null if they do not.</summary>
+    public long? HeldSince => Volatile.Read(ref _heldSince) is not NotHeld and long since ? since : null;
+
+    /// <summary>The last record of the log. Null if it has none.</summary>
+    public LoggedState? Last => _last ?? (_loaded.Header is null ? null : new LoggedState(_loaded.Offset, _loaded.Header));
+
+    /// <summary>Holds local writes. After <see cref="EndHold"/> they use another id. Call it while no other thread knows this state.</summary>
+    public void Doubt(long provisional, long now) => (_provisional, _heldSince) = (provisional, now);
+
+    public void EndHold() => Volatile.Write(ref _heldSince, NotHeld);
+
+    /// <summary>Gives local writes an id under which this state lacks no write.</summary>
+    public void Confirm(long id)
+    {
+        Invariant.Check(id != 0, "A replica id is never 0.");
+        replica = id;
+        Volatile.Write(ref _provisional, 0);
+        EndHold();
+    }
+
     /// <summary>Applies a stored record, while no other thread knows this state.</summary>
     /// <exception cref="BrokerException">The record is no merged state.</exception>
     public void Load(scoped in Record record)
     {
         _ = Decode(record, out ReadOnlySpan<byte> header, out long seenClock);
         _seenClock = Math.Max(_seenClock, seenClock);
-        Put(record.Key.Span.ToArray(), new KeyEntry(header.ToArray(), record.IsValueNull ? record.Offset : -1));
+        _loaded = (record.Offset, header.ToArray());
+        Put(record.Key.Span.ToArray(), new KeyEntry(_loaded.Header, record.IsValueNull ? record.Offset : -1));
     }
 
     /// <summary>Turns each record of a producer into its key's next state.</summary>
@@ -68,13 +98,14 @@ internal sealed class MergeState(TopicDescription topic, int partition, long rep
         }
         using RecordBatchReader reader = new(decompressedBytesMax);
         RecordReader records = reader.Open(batch.Bytes);
+        long provisional = Volatile.Read(ref _provisional);
         MergedBatch merged = new(_seenClock, decompressedBytesMax);
         try
         {
             while (records.MoveNext())
             {
                 merged.SeenClock = Math.Max(merged.SeenClock + 1, nowMs << TicksPerMsShift);
-                KeyState state = Write(records.Current, merged, new Dot(merged.SeenClock, replica));
+                KeyState state = Write(records.Current, merged, new Dot(merged.SeenClock, replica), provisional);
                 if (merged.Add(records.Current, _kind, state) > config.MaxMessageBytes && Grows(records.Current.Key.Span, merged))
                 {
                     throw new BrokerException(
@@ -126,7 +157,8 @@ internal sealed class MergeState(TopicDescription topic, int partition, long rep
         {
             Put(key, _keys[key] with { Header = header });
         }
-        _seenClock = merged.SeenClock;
+        Invariant.Check(merged.SeenClock >= _seenClock, "The clock of a partition never falls.");
+        (_seenClock, _last) = (merged.SeenClock, merged.LastHeader is { } last ? new LoggedState(endOffset - 1, last) : _last);
         Interlocked.Add(ref _conflicts, merged.Conflicts);
     }
 
@@ -152,7 +184,7 @@ internal sealed class MergeState(TopicDescription topic, int partition, long rep
 
     private static long SizeOf(byte[] key, KeyEntry entry) => key.Length + entry.Header.Length + KeyOverheadBytes;
 
-    private KeyState Write(scoped in Record record, MergedBatch merged, Dot dot)
+    private KeyState Write(scoped in Record record, MergedBatch merged, Dot dot, long provisional)
     {
         int home = KeyPartitioner.PartitionOf(record.Key.Span, topic.Partitions, topic.Config.Partitioner);
         if (home != partition)
@@ -166,6 +198,7 @@ internal sealed class MergeState(TopicDescription topic, int partition, long rep
             throw Invalid($"has the header '{MergeHeader.Name}'. Only the server writes it. Remove it from records that you copy.");
         }
         KeyState state = Find(record.Key.Span, merged);
+        dot = provisional != 0 && state.Vector.Length < ProvisionalReplicasMax ? dot with { Replica = provisional } : dot;
         try
         {
             return _kind switch

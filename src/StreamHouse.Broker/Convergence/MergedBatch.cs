@@ -10,6 +10,9 @@ namespace StreamHouse.Broker.Convergence;
 /// <param name="TombstoneAt">The offset of the key's tombstone, or -1. In a <see cref="MergedBatch"/>, the tombstone's index.</param>
 internal readonly record struct KeyEntry(byte[] Header, long TombstoneAt);
 
+/// <summary>The <see cref="MergeHeader"/> of the record at an offset.</summary>
+internal sealed record LoggedState(long Offset, byte[] Header);
+
 /// <summary>Merged records that have no offsets yet, and the states that they will leave. Not thread-safe.</summary>
 /// <param name="seenClock">The highest clock that the partition has seen.</param>
 /// <param name="decompressedBytesMax">The most that the next leader, compaction and other regions can read of a batch.</param>
@@ -27,6 +30,9 @@ internal sealed class MergedBatch(long seenClock, int decompressedBytesMax) : ID
 
     public long SeenClock { get; set; } = seenClock;
 
+    /// <summary>The state in the last record. Null without records.</summary>
+    public byte[]? LastHeader { get; private set; }
+
     public int Conflicts { get; set; }
 
     public int Count => _builder.Count;
@@ -38,7 +44,7 @@ internal sealed class MergedBatch(long seenClock, int decompressedBytesMax) : ID
     /// <returns>The size of the new record.</returns>
     public int Add(scoped in Record cause, MergeKind kind, KeyState state)
     {
-        byte[] header = MergeHeader.Encode(kind, SeenClock, state);
+        byte[] header = LastHeader = MergeHeader.Encode(kind, SeenClock, state);
         _headers.Clear();
         foreach (RecordHeaderView other in cause.Headers)
         {

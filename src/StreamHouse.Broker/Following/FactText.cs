@@ -15,7 +15,11 @@ internal static class FactText
 
     /// <summary>Returns the rows by their first number, which is a partition. Rows with another form are left out.</summary>
     public static Dictionary<long, long[]> ReadRows(IReadOnlyDictionary<string, string> facts, string name, int columns) =>
-        facts.GetValueOrDefault(name, "").Split(',').Select(row => Array.ConvertAll(row.Split(':'), Parse))
+        ReadRows(facts.GetValueOrDefault(name, ""), columns);
+
+    /// <summary>Does the same with one value.</summary>
+    public static Dictionary<long, long[]> ReadRows(string text, int columns) =>
+        text.Split(',').Select(row => Array.ConvertAll(row.Split(':'), Parse))
             .Where(row => row.Length == columns && !row.Contains(null)).DistinctBy(row => row[0])
             .ToDictionary(row => row[0]!.Value, row => Array.ConvertAll(row, number => number!.Value));
 

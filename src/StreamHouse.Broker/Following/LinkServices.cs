@@ -19,6 +19,8 @@ internal sealed record LinkServices(
 
     public TimeProvider Clock => Ports.Clock;
 
+    public required LogProbe Probe { get; init; }
+
     public LinkBook Book { get; } = new(Ports.Metadata);
 
     /// <summary>Whether all servers have version 0.6 or later. An older one refuses the newer fields and arguments of mirrors.</summary>

@@ -53,6 +53,8 @@ internal sealed class Copier(
     /// <summary>The source's epoch of the last copied batch. Null before the first one.</summary>
     public int? LastEpoch => EpochBelow(LogEnd);
 
+    public LogProbe Probe => services.Probe;
+
     public long LogEnd => Writer.Describe().LogEndOffset;
 
     protected override string? Warning => _open is { } open && Clock.GetElapsedTime(open.Since) >= services.Options.SyncInterval

@@ -1,5 +1,9 @@
+using StreamHouse.Broker.Async;
+using StreamHouse.Broker.Following;
 using StreamHouse.Broker.Links;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
 
@@ -8,6 +12,9 @@ namespace StreamHouse.Broker.Mirrors;
 /// <summary>Checks that a source still has the records that its mirror has copied. Otherwise the mirror would join two histories.</summary>
 internal static class HistoryCheck
 {
+    /// <summary>The last copied records become readable with their upload. The first retries wait for that without a report.</summary>
+    private const int QuietRetries = 4;
+
     /// <summary>Says why a topic is not the mirror's source. Null if it is, or if the source has no ids that tell.</summary>
     /// <param name="isFinal">False if the link may only lead to the wrong cluster.</param>
     public static string? Compare(StoredMirror mirror, string clusterId, Guid topicId, out bool isFinal)
@@ -21,10 +28,11 @@ internal static class HistoryCheck
             : null;
     }
 
-    /// <summary>See <see cref="Following.FollowerCheck{T}"/>.</summary>
+    /// <summary>See <see cref="FollowerCheck{T}"/>.</summary>
     public static async Task RunAsync(IRemoteLog remote, IRemoteBroker broker, RemoteCluster cluster, List<Copier> copiers, CancellationToken ct)
     {
-        List<Copier> asked = [];
+        List<Copier> asked = [], sound = [];
+        copiers.ForEach(copier => copier.IsChecked = false);
         foreach (Copier copier in copiers)
         {
             if (Compare(copier.Mirror, cluster.ClusterId, copier.Target.TopicId, out bool isFinal) is { } other)
@@ -42,14 +50,64 @@ internal static class HistoryCheck
             }
             else
             {
-                copier.IsChecked = true;
+                sound.Add(copier);
             }
         }
         IReadOnlyList<RemoteOffset>? ends =
             asked.Count == 0 ? null : await broker.FindEpochEndsAsync(asked.ConvertAll(c => c.Target with { Offset = c.LastEpoch!.Value }), ct);
         for (int i = 0; i < asked.Count; i++)
         {
-            asked[i].IsChecked = ends is null || Continues(asked[i], ends[i]);
+            sound.AddRange(ends is null || Continues(asked[i], ends[i]) ? [asked[i]] : []);
+        }
+        await CompareRecordsAsync(broker, sound, copiers[0].Probe, ct);
+    }
+
+    // A source that comes back from a copy gives its new records the epoch and the offsets of the lost ones.
+    private static async Task CompareRecordsAsync(IRemoteBroker broker, List<Copier> copiers, LogProbe probe, CancellationToken ct)
+    {
+        List<(Follower Follower, Fingerprint Print)> asked = [];
+        foreach (Copier[] some in copiers.Chunk(16))
+        {
+            foreach ((Copier copier, Fingerprint? print) in some.Zip(await TaskWaits.AllAsync(some.Select(c => FindLastAsync(c, ct)))))
+            {
+                asked.AddRange(print is null ? [] : [(copier, print)]);
+            }
+        }
+        foreach (((Follower follower, Fingerprint print), Likeness found) in asked.Zip(await probe.CompareAsync(broker, asked, ct)))
+        {
+            Invariant.Check(!follower.IsChecked, "A mirror copies nothing while its last record is compared.");
+            if (found == Likeness.Other)
+            {
+                ((Copier)follower).Diverge(
+                    $"The source has another record at offset {print.Offset} than the mirror, so it has come back from a copy and lost records.");
+            }
+
+            // The fetch explains a shorter log. The source's new leader may only lack its high watermark.
+            follower.IsChecked = found is Likeness.Same or Likeness.Removed or Likeness.Shorter;
+        }
+    }
+
+    // Returns null if there is nothing to compare, or not yet. In the first case, the copier is checked.
+    private static async Task<Fingerprint?> FindLastAsync(Copier copier, CancellationToken ct)
+    {
+        if (copier.Writer.Describe() is var log && log.HighWatermark < log.LogEndOffset)
+        {
+            if (copier.Failures >= QuietRetries)
+            {
+                copier.Stall(MirrorState.Waiting, "This cluster cannot store the records now. Check its health.");
+            }
+            return null;
+        }
+        try
+        {
+            Fingerprint? last = await copier.Probe.FindLastAsync(copier.Writer, ct);
+            copier.IsChecked = last is null;
+            return last;
+        }
+        catch (Exception e) when (e is BrokerException or IOException)
+        {
+            copier.Stall(MirrorState.Waiting, $"The mirror cannot read its last record, to compare it with the source. {e.Message}");
+            return null;
         }
     }
 

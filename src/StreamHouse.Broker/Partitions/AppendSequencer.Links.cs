@@ -93,7 +93,7 @@ internal sealed partial class AppendSequencer
         answer = null!;
         if (ReadyMerge is not { EndOffset: null } merge || merge.Source != request.Batch)
         {
-            WantsMerge = partition.Merges is not null;
+            WantsMerge = partition.Merges is { HeldSince: null };
             _withoutSpace = _withoutSpace == request.ArrivedAt ? _withoutSpace : null;
             return false;
         }

@@ -57,7 +57,7 @@ internal sealed partial class PartitionWriter
             _watched = false;
             string what = _producers.LoadRequested ? "The state of the partition's producers could not be read"
                 : _queue.AwaitsSchema ? SchemaIsLate
-                : Config.Merge != MergeKind.None && Merges is null ? "The state of the partition's keys was not loaded"
+                : Config.Merge != MergeKind.None && Merges is not { HeldSince: null } ? "The state of the partition's keys was not loaded"
                 : "There was no space for the batch";
             AppendResult refusal = _services.Admission.RefuseWaiting($"{what} within {_services.AppendTimeouts.WaitMax.TotalSeconds:0.#} s");
 

@@ -49,6 +49,6 @@ internal sealed record PeerFacts(MirrorState State, string? Problem, long Replic
 /// <summary>The two replicas that a position belongs to. If either changes, the link reads from the start.</summary>
 internal readonly record struct PositionOwner(long Reader, long Source)
 {
-    /// <summary>The metadata of a committed position.</summary>
+    /// <summary>The beginning of a <see cref="PositionNote"/>.</summary>
     public override string ToString() => FactText.Of([[Reader, Source]]);
 }

@@ -4,28 +4,43 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Regions;
 
 /// <summary>A position in another region's partition. All records below it are merged.</summary>
-internal sealed record RegionPosition(PositionOwner Owner, long Offset);
+internal sealed record RegionPosition(PositionOwner Owner, long Offset)
+{
+    /// <summary>The last merged record. Null if it is not known.</summary>
+    public Fingerprint? Last { get; init; }
+}
 
 /// <summary>Merges one partition of another region into the local one.</summary>
-internal sealed class RegionFollower(PartitionWriter writer, LinkReport first, RegionPeer peer, int decompressedBytesMax, TimeProvider clock)
+/// <param name="caughtUp">Called when <see cref="HasCaughtUp"/> has become true.</param>
+internal sealed class RegionFollower(
+    PartitionWriter writer, LinkReport first, RegionPeer peer, int decompressedBytesMax, Action caughtUp, TimeProvider clock)
     : Follower(writer, writer.Topic, first, clock)
 {
     private volatile RegionPosition _reached = new(default, 0);
     private volatile RegionPosition? _committed;
+    private volatile bool _hasCaughtUp;
+    private RegionPosition? _resumed;
+    private long? _firstEnd;
 
     public RegionPeer Peer => peer;
 
     /// <summary>The position. The records that it has caused may not be durable yet.</summary>
-    public RegionPosition Reached
-    {
-        get => _reached;
-        set => _reached = value;
-    }
+    public RegionPosition Reached => _reached;
+
+    /// <summary>Whether it has merged nothing since <see cref="Resume"/>.</summary>
+    public bool HasJustResumed => _reached == _resumed;
+
+    /// <summary>Whether it has merged all that the other region had at some time since <see cref="Resume"/>.</summary>
+    public bool HasCaughtUp => _hasCaughtUp;
+
+    /// <summary>The last record of the local log, which may not be durable yet.</summary>
+    public Fingerprint? OwnPrint => Writer.Merges!.Last is { } last ? Fingerprint.Of(last) : null;
 
     /// <summary>The position that the other region has stored. Null before the first commit.</summary>
     public RegionPosition? Committed
@@ -38,9 +53,26 @@ internal sealed class RegionFollower(PartitionWriter writer, LinkReport first, R
 
     protected override string? Warning => peer.CommitProblem;
 
+    /// <summary>Sets the position. For its lane only.</summary>
+    public void Resume(RegionPosition position)
+    {
+        Invariant.Check(position.Offset >= 0, "A position is never negative.");
+        (_hasCaughtUp, _firstEnd, _committed, _resumed, _reached) = (false, null, null, position, position);
+    }
+
+    /// <summary>Notes the present end of the other region's log. For its lane only.</summary>
+    public void NoteEnd(long end)
+    {
+        if (!_hasCaughtUp && Position >= (_firstEnd ??= end))
+        {
+            _hasCaughtUp = true;
+            caughtUp();
+        }
+    }
+
     public override Task OnOutOfRangeAsync(long logStart, long highWatermark, long receivedAt, CancellationToken ct)
     {
-        _reached = _reached with { Offset = logStart };
+        Resume(new RegionPosition(_reached.Owner, logStart));
         return Task.CompletedTask;
     }
 
@@ -53,6 +85,7 @@ internal sealed class RegionFollower(PartitionWriter writer, LinkReport first, R
         {
             // Try again. The position skips what is merged.
         }
+        NoteEnd(fetched.HighWatermark);
         NoteProgress(Position, receivedAt, outcome == AdmissionOutcome.Admitted);
         return outcome == AdmissionOutcome.Admitted;
     }
@@ -87,7 +120,9 @@ internal sealed class RegionFollower(PartitionWriter writer, LinkReport first, R
         }
         finally
         {
-            _reached = _reached with { Offset = position };
+            Invariant.Check(position >= Position, "A merge never moves its position back.");
+            Fingerprint? last = position > Position ? Fingerprint.OfLast(batches.Span, position, decompressedBytesMax) : null;
+            _reached = _reached with { Offset = position, Last = last ?? _reached.Last };
         }
     }
 

@@ -11,8 +11,9 @@ namespace StreamHouse.Broker.Regions;
 /// <param name="topic">The local topic.</param>
 /// <param name="name">The other region, and its link.</param>
 /// <param name="own">This region.</param>
+/// <param name="ids">Keeps this region's replica id.</param>
 /// <param name="services">What all links share.</param>
-internal sealed class RegionPeer(TopicId topic, string name, string own, LinkServices services)
+internal sealed class RegionPeer(TopicId topic, string name, string own, ReplicaIds ids, LinkServices services)
 {
     // A group's offsets expire without new commits.
     private static readonly TimeSpan CommitAgain = TimeSpan.FromHours(1);
@@ -23,6 +24,8 @@ internal sealed class RegionPeer(TopicId topic, string name, string own, LinkSer
     public string Name => name;
 
     public string Own => own;
+
+    private LogProbe Probe => services.Probe;
 
     /// <summary>Null if this server lacks the link.</summary>
     public IRemoteLog? Remote => services.Ports.Links.GetValueOrDefault(name);
@@ -40,10 +43,13 @@ internal sealed class RegionPeer(TopicId topic, string name, string own, LinkSer
     public static async Task CheckAsync(
         IRemoteLog remote, IRemoteBroker broker, RemoteCluster cluster, List<RegionFollower> followers, CancellationToken ct)
     {
+        List<RegionFollower> admitted = [];
+        followers.ForEach(follower => follower.IsChecked = false);
         foreach (IGrouping<RegionPeer, RegionFollower>[] peers in followers.GroupBy(f => f.Peer).Chunk(16))
         {
-            await TaskWaits.AllAsync(peers.Select(peer => peer.Key.AdmitAsync(cluster, [.. peer], ct)));
+            admitted.AddRange((await TaskWaits.AllAsync(peers.Select(peer => peer.Key.AdmitAsync(cluster, [.. peer], ct)))).SelectMany(list => list));
         }
+        await PositionCheck.RunAsync(broker, admitted, followers[0].Peer.Probe, ct);
     }
 
     /// <summary>Asks the other region about its copy now.</summary>
@@ -107,37 +113,43 @@ internal sealed class RegionPeer(TopicId topic, string name, string own, LinkSer
     /// <summary>The owner of the positions in the other region.</summary>
     public PositionOwner OwnerOf(PeerFacts facts) => new(services.Book.FindRegion(topic)?.Replica ?? 0, facts.Replica);
 
-    private async Task<bool> AdmitAsync(RemoteCluster cluster, List<RegionFollower> followers, CancellationToken ct)
+    // Returns the followers that have a position.
+    private async Task<List<RegionFollower>> AdmitAsync(RemoteCluster cluster, List<RegionFollower> followers, CancellationToken ct)
     {
         PeerFacts facts;
-        ILookup<int, RemoteCommit>? commits = null;
         try
         {
             facts = await ReadFactsAsync(cluster, ct);
-            if (facts.Problem is null && followers.Exists(f => f.Reached.Owner != OwnerOf(facts)))
+            PositionOwner owner = OwnerOf(facts);
+            if (facts.Problem is null && !await TryResumeAsync(followers.FindAll(f => f.Reached.Owner != owner), owner, ct))
             {
-                commits = (await Remote!.ReadCommitsAsync(RegionOptions.GroupPrefix + own, followers.ConvertAll(f => f.Source), ct))
-                    .ToLookup(c => c.Partition.Partition);
+                await ids.EndAsync(owner.Reader, followers[0].Writer.Topic, ct);
+                return [];
             }
         }
         catch (Exception e) when (e is IOException or BrokerException)
         {
             facts = new PeerFacts(MirrorState.Waiting, e.Message);
         }
-        PositionOwner owner = OwnerOf(facts);
+        if (facts.Problem is not { } problem)
+        {
+            return followers;
+        }
+        followers.ForEach(follower => follower.Stall(facts.State, problem));
+        return [];
+    }
+
+    private async Task<bool> TryResumeAsync(List<RegionFollower> followers, PositionOwner owner, CancellationToken ct)
+    {
+        IReadOnlyList<RemoteCommit> stored =
+            followers.Count == 0 ? [] : await Remote!.ReadCommitsAsync(RegionOptions.GroupPrefix + own, followers.ConvertAll(f => f.Source), ct);
+        ILookup<int, RemoteCommit> commits = stored.ToLookup(c => c.Partition.Partition);
         foreach (RegionFollower follower in followers)
         {
-            if (facts.Problem is { } problem)
+            if (!await PositionCheck.TryResumeAsync(follower, owner, commits[follower.Source.Partition], Probe, ct))
             {
-                follower.Stall(facts.State, problem);
-                continue;
+                return false;
             }
-            if (follower.Reached.Owner != owner)
-            {
-                long offset = commits?[follower.Source.Partition].FirstOrDefault(c => c.Metadata == owner.ToString()).Offset ?? 0;
-                follower.Reached = new RegionPosition(owner, Math.Max(0, offset));
-            }
-            follower.IsChecked = true;
         }
         return true;
     }
@@ -145,15 +157,15 @@ internal sealed class RegionPeer(TopicId topic, string name, string own, LinkSer
     private async Task CommitAsync(PositionOwner owner, CancellationToken ct)
     {
         bool isAllDue = services.Clock.GetElapsedTime(_committedAllAt) >= CommitAgain;
-        List<(RegionFollower Follower, RegionPosition Position)> due = [];
+        List<(RegionFollower Follower, RegionPosition Position, string Note)> due = [];
         foreach (RegionFollower follower in _followers)
         {
             if (follower.Reached is var reached && reached.Owner == owner && (isAllDue || reached != follower.Committed) && !follower.IsEnded)
             {
-                due.Add((follower, reached));
+                due.Add((follower, reached, new PositionNote(reached.Last, follower.OwnPrint).Write(owner)));
             }
         }
-        foreach ((RegionFollower follower, _) in due)
+        foreach ((RegionFollower follower, _, _) in due)
         {
             // A record that changed nothing may rest on a state that is not durable either. So the whole log must be.
             Task durable = follower.Writer.WaitForDurableAsync();
@@ -164,7 +176,7 @@ internal sealed class RegionPeer(TopicId topic, string name, string own, LinkSer
         if (due.Count > 0)
         {
             await Remote!.CommitAsync(
-                RegionOptions.GroupPrefix + own, due.ConvertAll(d => new RemoteCommit(d.Follower.Source, d.Position.Offset, owner.ToString())), ct);
+                RegionOptions.GroupPrefix + own, due.ConvertAll(d => new RemoteCommit(d.Follower.Source, d.Position.Offset, d.Note)), ct);
             due.ForEach(d => d.Follower.Committed = d.Position);
         }
         (_committedAllAt, CommitProblem) = (isAllDue ? services.Clock.GetTimestamp() : _committedAllAt, null);

@@ -18,6 +18,7 @@ internal sealed class RegionTopic(
 
     private readonly Dictionary<PartitionWriter, Task> _loads = [];
     private readonly TombstoneRounds _tombstones = new(id, services);
+    private readonly ReplicaIds _ids = new(id, services);
     private List<RegionPeer> _peers = [];
     private Task _keeping = Task.CompletedTask;
     private long? _syncedAt;
@@ -48,6 +49,8 @@ internal sealed class RegionTopic(
             _loads[writer] = services.Start(stop => LoadAsync(writer, topic, stop), ct);
         }
         ready.ForEach(w => w.Merges!.IsOutdated = services.Book.FindRegion(id)?.IsOutdated == true);
+        ILookup<PartitionWriter, RegionFollower> followers = Followers.ToLookup(f => f.Writer);
+        ready.ForEach(w => _ids.Follow(w, followers[w]));
         if (ready.Count > 0 && !(_syncedAt is { } last && services.Clock.GetElapsedTime(last) < services.Options.SyncInterval))
         {
             _syncedAt = services.Clock.GetTimestamp();
@@ -64,7 +67,7 @@ internal sealed class RegionTopic(
         _peers = topic is null ? [] :
         [
             .. topic.Config.Regions.Where(r => r != own)
-                .Select(r => before.Find(p => p.Name == r && p.Own == (own ?? "")) ?? new RegionPeer(id, r, own ?? "", services)),
+                .Select(r => before.Find(p => p.Name == r && p.Own == (own ?? "")) ?? new RegionPeer(id, r, own ?? "", _ids, services)),
         ];
         foreach (RegionFollower follower in before.SelectMany(p => p.Followers).Where(f => !_peers.Contains(f.Peer) || f.IsEnded))
         {
@@ -90,7 +93,7 @@ internal sealed class RegionTopic(
     private RegionFollower Create(PartitionWriter writer, RegionPeer peer) => new(
         writer, new LinkReport(
             new HeldLease(writer.Partition, writer.Epoch), peer.Name, MirrorState.Starting, 0, -1, services.Clock.GetUtcNow(), default, null),
-        peer, loader.DecompressedBytesMax, services.Clock);
+        peer, services.Probe.DecompressedBytesMax, loaded, services.Clock);
 
     private async Task LoadAsync(PartitionWriter writer, TopicDescription topic, CancellationToken ct)
     {
@@ -101,10 +104,12 @@ internal sealed class RegionTopic(
 
         // The row must be newer than the lease, because a repair before it may have ended the replica id.
         await services.Book.ReadAsync(ct);
+        _ids.NoteFound(services.Book.FindRegion(id), writer.Config);
         StoredRegion row = await services.Book.ChangeRegionAsync(id, present => Renew(present, writer.Config), ct);
         MergeState state =
             await loader.LoadAsync(writer, topic, row.Replica != 0 ? row.Replica : throw new IOException("The replica id has ended."), ct);
         state.IsOutdated = row.IsOutdated;
+        _ids.Begin(state, row.Replica, writer.Config);
         writer.BeginMerging(state);
         loaded();
     }
@@ -126,7 +131,7 @@ internal sealed class RegionTopic(
         if (row.Replica == 0)
         {
             bool isOld = forgets && row.Version > 0 && ageMs > config.DeleteRetentionMs;
-            row = row with { Replica = 1 + (long)(services.Ports.Random.NextDouble() * (1L << 62)), IsOutdated = row.IsOutdated || isOld };
+            row = row with { Replica = _ids.Draw(), IsOutdated = row.IsOutdated || isOld };
         }
         if (ageMs >= Math.Min(AliveIntervalMax.TotalMilliseconds, config.DeleteRetentionMs / 10.0))
         {

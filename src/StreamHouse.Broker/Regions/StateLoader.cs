@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Convergence;
+using StreamHouse.Broker.Following;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Reading;
 using StreamHouse.Contracts;
@@ -12,19 +13,17 @@ namespace StreamHouse.Broker.Regions;
 /// <summary>
 /// Reads a whole active-active partition, with its tail, into a <see cref="MergeState"/>. Nothing is appended meanwhile. Thread-safe.
 /// </summary>
-internal sealed class StateLoader(TieredReader tiered, MergeMemory memory, int decompressedBytesMax, TimeProvider clock)
+internal sealed class StateLoader(LogProbe probe, MergeMemory memory)
 {
     private const int ReadBytes = 2 << 20;
 
     private readonly AsyncGate _places = new(4);
 
-    public int DecompressedBytesMax => decompressedBytesMax;
-
     /// <summary>The caller must release the state.</summary>
     /// <exception cref="BrokerException">The partition cannot be read.</exception>
     public async Task<MergeState> LoadAsync(PartitionWriter writer, TopicDescription topic, long replica, CancellationToken ct)
     {
-        MergeState state = new(topic, writer.Partition.Partition, replica, memory, decompressedBytesMax);
+        MergeState state = new(topic, writer.Partition.Partition, replica, memory, probe.DecompressedBytesMax);
         await _places.EnterAsync();
         try
         {
@@ -48,14 +47,8 @@ internal sealed class StateLoader(TieredReader tiered, MergeMemory memory, int d
 
     private async Task<long> ReadAsync(PartitionWriter writer, long offset, MergeState state, CancellationToken ct)
     {
-        FetchPartition wanted = new(writer.Partition, offset, ReadBytes);
         long tieredEnd = writer.Describe().TieredEndOffset;
-        PartitionFetch fetch = writer.Read(wanted, ReadBytes, wholeFirst: true, hold: null, out bool belowTail);
-        if (belowTail)
-        {
-            ReadLimit time = new(clock, clock.GetTimestamp(), 1, TimeSpan.FromSeconds(1));
-            fetch = await tiered.ReadAsync(writer, wanted, fetch, ReadBytes, wholeFirst: true, time, ct);
-        }
+        PartitionFetch fetch = await probe.ReadAsync(writer, offset, ReadBytes, ct);
         using FetchResult read = new([fetch]);
         return fetch.Error != BrokerErrorCode.None ? throw new BrokerException(fetch.Error, fetch.Message ?? "The partition cannot be read.")
             : fetch.Bytes > 0 ? Apply(fetch, offset, state)
@@ -68,7 +61,7 @@ internal sealed class StateLoader(TieredReader tiered, MergeMemory memory, int d
     private long Apply(PartitionFetch fetch, long offset, MergeState state)
     {
         using FetchedBytes bytes = new(fetch);
-        using RecordBatchReader reader = new(decompressedBytesMax);
+        using RecordBatchReader reader = new(probe.DecompressedBytesMax);
         foreach (RecordBatchView batch in new RecordBatchWalker(bytes.Memory.Span))
         {
             RecordReader records = batch.IsControl ? default : reader.Open(batch.Bytes);

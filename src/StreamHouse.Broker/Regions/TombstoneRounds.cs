@@ -78,10 +78,10 @@ internal sealed class TombstoneRounds(TopicId topic, LinkServices services)
                 return [];
             }
             owners.Add(peer.OwnerOf(facts));
-            string reader = new PositionOwner(facts.Replica, owners[^1].Reader).ToString();
+            PositionOwner reader = new(facts.Replica, owners[^1].Reader);
             ILookup<TopicPartition, GroupOffset> positions =
                 (await new AgentGroupStore(services.Metadata, services.AgentGroup).FetchOffsetsAsync(RegionOptions.GroupPrefix + peer.Name, ct))
-                .Where(o => o.Metadata == reader).ToLookup(o => o.Partition);
+                .Where(o => PositionNote.Read(o.Metadata, reader) is not null).ToLookup(o => o.Partition);
             rounds.ForEach(round => round.Seen = Math.Min(round.Seen, positions[round.Writer.Partition].FirstOrDefault()?.Offset ?? 0));
         }
         foreach ((RegionPeer peer, PositionOwner owner) in peers.Zip(owners))

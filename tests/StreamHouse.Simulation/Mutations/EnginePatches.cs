@@ -218,6 +218,7 @@ internal static class EnginePatches
         // Mirrors and active-active topics
         new(MirrorOpensTransactions, "Mirrors/CopyPlan", "batch.HasProducerId || batch.IsTransactional", "false"),
         new(SkipEpochCheck, "HistoryCheck", "ends is null || Continues(asked[i], ends[i])", "true"),
+        new(SkipEpochCheck, "HistoryCheck", "last = «await copier.Probe.FindLastAsync(copier.Writer, ct)»;", "null"),
         new(MissTombstones, "Copier", "&& «MayMissTombstones(source)»)", "false"),
         new(OffsetsAheadOfOutput, "GroupCopier", "lacking.Count == 0", "true"),
         new(OverwriteLocalCommit, "MirrorSql", "«»CopiedOffset[] ordered =", "session.Execute(\"UPDATE group_offsets SET copied = 1\");"),
@@ -241,6 +242,7 @@ internal static class EnginePatches
         new(MergeBeforeLoad, "StateLoader", "offset < «log.HighWatermark»;", "log.TieredEndOffset"),
         new(ExpireUnseenTombstone, "CompactionPass", "writer.TombstoneFence", "long.MaxValue"),
         new(ReuseReplicaId, "CutSql", "MirrorSql.EndReplicas(session, topic: null);", ""),
+        new(ReuseReplicaId, "ReplicaIds", "«config.Regions.Length > 1» &&", "false"),
         new(RejoinWithOldState, "RegionTopic", "bool isOld = «forgets» &&", "false"),
         new(RejoinWithOldState, "RegionTopic", "_ => «forgets»)", "false"),
         .. BalanceBreaks.Patches, .. ColdBreaks.Patches, .. SplitBreaks.Patches,

@@ -15,6 +15,7 @@ internal enum ActiveStory
     RestoredRegion,
     OldCopy,
     RemovedRegion,
+    CopiedRegion,
 }
 
 /// <summary>Two or three regions write the same keys during faults, and must converge on the right values.</summary>
@@ -31,6 +32,7 @@ internal sealed class ActiveScenario(ActiveStory? only = null, MergeKind? onlyKi
         new ActiveScenario(ActiveStory.LongCut, name: "long cut"),
         new ActiveScenario(ActiveStory.RestoredRegion, MergeKind.Counter, "restored region"),
         new ActiveScenario(ActiveStory.OldCopy, name: "old copy"), new ActiveScenario(ActiveStory.RemovedRegion, name: "removed region"),
+        new ActiveScenario(ActiveStory.CopiedRegion, name: "copied region"),
     ];
 
     public override string Name => name;
@@ -51,7 +53,7 @@ internal sealed class ActiveScenario(ActiveStory? only = null, MergeKind? onlyKi
         bool expires = story is ActiveStory.LongCut or ActiveStory.OldCopy or ActiveStory.RemovedRegion;
         MergeKind kind = onlyKind ?? (expires || story == ActiveStory.WrongClocks ? MergeKind.Lww : (MergeKind)run.Random.Between(1, 3));
         int count = story is ActiveStory.DeadRegion or ActiveStory.RemovedRegion ? 3 : story == ActiveStory.LostMerges ? 2 : run.Random.Between(2, 3);
-        bool needsFleet = story is ActiveStory.LostMerges or ActiveStory.RestoredRegion or ActiveStory.OldCopy;
+        bool needsFleet = story is ActiveStory.LostMerges or ActiveStory.RestoredRegion or ActiveStory.OldCopy or ActiveStory.CopiedRegion;
         using SimRegions all = await StartAsync(
             run, [.. Enumerable.Range(0, count).Select(i => needsFleet && i == count - 1 ? Durability.Object : Choose(run))], hasCheckpoints: false,
             region => region.World.Clocks = process => process.Clock.Skew =
@@ -68,6 +70,7 @@ internal sealed class ActiveScenario(ActiveStory? only = null, MergeKind? onlyKi
             ActiveStory.DeadRegion => LoseRegionAsync(all, topic),
             ActiveStory.LostMerges => LoseMergesAsync(all, topic),
             ActiveStory.RestoredRegion => RestoreAsync(all, topic),
+            ActiveStory.CopiedRegion => RevertAsync(all, topic),
             _ => expires ? ExpireAsync(all, topic, story) : Task.CompletedTask,
         });
     }
@@ -107,6 +110,27 @@ internal sealed class ActiveScenario(ActiveStory? only = null, MergeKind? onlyKi
         await topic.WriteAsync([restored], 4);
         all.Reconnect();
         await topic.AuditAsync(all.Regions);
+    }
+
+    // Nothing in the region shows that it is a copy. It comes back without its links, and then with them but before they store their positions.
+    private static async Task RevertAsync(SimRegions all, ActiveRun topic)
+    {
+        SimRegion copied = all.Regions[^1];
+        foreach (bool isCut in (bool[])[true, false])
+        {
+            Func<Task> restore = await copied.BackUpAsync(isSnapshot: true);
+            await topic.WriteAsync(isCut ? all.Regions : [copied], isCut ? 4 : 1);
+            await topic.AuditAsync(all.Regions);
+            await all.WaitAsync(isCut ? 5 : 0);
+            if (isCut)
+            {
+                all.Isolate(copied);
+            }
+            await restore();
+            await topic.WriteAsync([copied], 6);
+            all.Reconnect();
+            await topic.AuditAsync(all.Regions);
+        }
     }
 
     // The last region misses a deletion for a long time.

@@ -62,19 +62,21 @@ internal sealed class SimRegion : IDisposable
     public void Kill() => World.Nodes.ToList().ForEach(node => node.LosePower());
 
     /// <summary>Copies the database and the bucket of a fleet. The result replaces the region by new servers on that copy.</summary>
-    public async Task<Func<Task>> BackUpAsync()
+    /// <param name="isSnapshot">Whether all of both comes back, so that the servers cannot tell.</param>
+    public async Task<Func<Task>> BackUpAsync(bool isSnapshot = false)
     {
         DatabaseCopy tables = await DatabaseCopy.CreateAsync(World.Database);
-        HashSet<string> objects = [.. World.Bucket.Objects.Keys];
+        var objects = World.Bucket.Objects.ToDictionary();
         return async () =>
         {
             Kill();
             World = await World.AddDatabaseAsync();
             await Kernel.DelayAsync(TimeSpan.FromSeconds(1));
-            World.Bucket.Objects.Keys.Where(key => !objects.Contains(key) && !key.EndsWith(".json", StringComparison.Ordinal)).ToList()
-                .ForEach(World.Bucket.Delete);
-            await tables.RestoreAsync(World.Database, CopyKind.Dump);
-            AddNodes(Options with { AcceptOldMetadata = true });
+            World.Bucket.Objects.Keys.Where(key => !objects.ContainsKey(key) && (isSnapshot || !key.EndsWith(".json", StringComparison.Ordinal)))
+                .ToList().ForEach(World.Bucket.Delete);
+            objects.Where(_ => isSnapshot).ToList().ForEach(stored => World.Bucket.TryPut(stored.Key, stored.Value.Bytes, Kernel.World));
+            await tables.RestoreAsync(World.Database, isSnapshot ? CopyKind.Files : CopyKind.Dump);
+            AddNodes(Options with { AcceptOldMetadata = !isSnapshot });
             await CallAsync(static _ => Task.FromResult(true));
         };
     }

@@ -121,6 +121,30 @@ public sealed class CopierTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("other record", MirrorState.Diverged)]
+    [InlineData("marker", MirrorState.Diverged)]
+    [InlineData("rewritten batch", MirrorState.Copying)]
+    [InlineData("compacted", MirrorState.Copying)]
+    [InlineData("expired", MirrorState.Copying)]
+    public async Task Last_record_tells_a_copy_of_the_source_from_its_cleanup(string change, MirrorState state)
+    {
+        _source.Show(0, 3, At(0, "a", "b"), Marker(2, 7));
+        await CreateAsync(Durability.Object, 3);
+        byte[][] now = change switch
+        {
+            "other record" => [At(0, "a", "x")],
+            "marker" => [At(0, "a"), Marker(1, 7)],
+            "rewritten batch" => [At(1, "b")],
+            _ => [],
+        };
+        await _rig.RestartAsync(() => Task.Run(() => _source.Show(change == "expired" ? 3 : 0, 4, [.. now, Marker(2, 7), At(3, "c")])));
+
+        await Eventually.TrueAsync(async () => (await StatusAsync()).State == MirrorState.Diverged || _rig.Status(Topic).HighWatermark == 4);
+        (_rig.Status(Topic).LogEndOffset, (await StatusAsync()).Problem?.Contains("another record at offset 1") ?? false)
+            .ShouldBe(state == MirrorState.Diverged ? (3, true) : (4, false));
+    }
+
+    [Theory]
     [InlineData("86400000", "1", MirrorState.Behind, 1)]
     [InlineData("1", "86400000", MirrorState.Copying, 6)]
     public async Task Gap_after_a_pause_is_judged_by_the_present_settings_of_the_source(string before, string after, MirrorState state, long end)
