@@ -130,11 +130,13 @@ public sealed class CopierTests : IAsyncLifetime
     {
         _source.Show(0, 3, At(0, "a", "b"), Marker(2, 7));
         await CreateAsync(Durability.Object, 3);
+        byte[] rewritten = EngineRig.Batch(["b"], timestamp: 1001);
+        RecordBatchStamp.SetOffset(rewritten, 1, 0);
         byte[][] now = change switch
         {
             "other record" => [At(0, "a", "x")],
             "marker" => [At(0, "a"), Marker(1, 7)],
-            "rewritten batch" => [At(1, "b")],
+            "rewritten batch" => [rewritten],
             _ => [],
         };
         await _rig.RestartAsync(() => Task.Run(() => _source.Show(change == "expired" ? 3 : 0, 4, [.. now, Marker(2, 7), At(3, "c")])));
