@@ -115,7 +115,8 @@ public sealed class CopiedGroupTests : MirrorRig
     public async Task Failback_keeps_valid_offsets_and_the_records_of_a_paused_cleanup(int start, int promoted, bool hasBranch, long kept)
     {
         await Rig.Broker.TopicAdmin.CreateAsync("t", 1, Durability.Object, TopicConfig.Default.With(TopicConfig.CleanupPausedName, "true"), Ct);
-        await Rig.AppendAsync(Topic, "a", "b");
+        await Rig.AppendAsync(Topic, "v");
+        await Rig.AppendAsync(Topic, "v");
         await CommitAsync("local", 2);
         await CommitAsync("moved", 1);
         Set((TopicConfig.SealedName, "false"), (LinkFacts.MirrorOf, $"{Topic.Id}"), (LinkFacts.PromotedOffsets, $"0:{promoted}:-1"));
