@@ -161,6 +161,9 @@ internal sealed class MetadataReplica : IAsyncDisposable
         _book.Changed += FollowRoster;
         FollowRoster();
         _tasks.Repeat("leadership", _changed, FollowLeadershipAsync);
+        AsyncSignal peersChanged = new(_tasks.Clock);
+        _host.Network.Changed += peersChanged.Set;
+        _tasks.Repeat("mark of an absence", peersChanged, MarkAbsenceAsync);
         _tasks.Run("Raft host", _ => WatchHostAsync());
         _tasks.Run("watch of the metadata file", WatchFileAsync);
     }
@@ -190,6 +193,16 @@ internal sealed class MetadataReplica : IAsyncDisposable
             _tenure = await Tenure.BeginAsync(term, new(Group, Tables, _book, _node.Greeter, _node.Copies), _leading);
             _begunTerm = term;
             _node.Finder.Hear(_book.Describe() with { LeadsTerm = term }, _book.Options.Address);
+        }
+        return Timeout.InfiniteTimeSpan;
+    }
+
+    // Quorum partitions go on without an absent node, and write no metadata. If it later forms a majority with a copy, both must lack a recording.
+    private async Task<TimeSpan> MarkAbsenceAsync(CancellationToken ct)
+    {
+        if (Tenure is { } tenure && _host.Peers.Any(peer => !peer.IsAlive))
+        {
+            await tenure.Sql.WriteAsync(session => session.Execute("UPDATE raft_cluster SET leaderships = leaderships"), ct);
         }
         return Timeout.InfiniteTimeSpan;
     }

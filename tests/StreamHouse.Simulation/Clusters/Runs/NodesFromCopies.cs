@@ -1,7 +1,6 @@
 using StreamHouse.Raft.Hosting.Logs;
 using StreamHouse.Replication;
 using StreamHouse.Replication.Ports;
-using StreamHouse.Simulation.Clusters.Checks;
 using StreamHouse.Simulation.Clusters.Machines;
 using StreamHouse.Simulation.Scenarios;
 
@@ -43,9 +42,11 @@ internal sealed class NodesFromCopies : Scenario
         using SimCluster cluster = await StartAsync(run);
         SimMachine[] machines = [.. cluster.Machines.OrderBy(m => m != cluster.Leader)];
         (SimMachine whole, SimMachine copied, SimMachine stale) = (machines[0], machines[1], machines[2]);
-        stale.Kill();
         Action restore = Snapshot(copied);
-        await ClusterRun.OnAsync(whole, node => new MetadataClients(cluster).PrepareAsync(node.Metadata.Store));
+        stale.Kill();
+
+        // No client writes metadata, as with quorum topics.
+        await run.Kernel.DelayAsync(TimeSpan.FromSeconds(1));
         if (hasRestarted)
         {
             await RestartAsync(run, cluster, copied);
