@@ -21,7 +21,7 @@ internal static class FailureReport
             text.AppendLine(result.Failure.ToString());
         }
         IReadOnlySet<int> without = shrink ? Shrinker.Shrink(result) : new HashSet<int>();
-        text.AppendLine(shrink ? "  faults without which it does not fail:" : "  faults:");
+        text.AppendLine(result.Story.Count > 0 ? "  the operator:" : shrink ? "  faults without which it does not fail:" : "  faults:");
         for (int i = 0; i < result.Faults.Count; i++)
         {
             Fault fault = result.Faults[i];
@@ -29,6 +29,10 @@ internal static class FailureReport
             {
                 text.AppendLine(CultureInfo.InvariantCulture, $"    {fault.At} {fault.What}");
             }
+        }
+        foreach (string step in result.Story)
+        {
+            text.AppendLine(CultureInfo.InvariantCulture, $"    {step}");
         }
         text.AppendLine("  last events:");
         foreach (string line in result.Last.TakeLast(LastLines))

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using StreamHouse.Simulation.Kernel;
+using StreamHouse.Simulation.Mixed;
 using StreamHouse.Simulation.Scenarios;
 using StreamHouse.Simulation.World;
 
@@ -37,7 +38,7 @@ internal static class SeedRun
         kernel.Trace.Add("kernel", $"ended after {kernel.Steps} steps");
         return new SeedResult(
             scenario, seed, failure, kernel.Now, run?.Idle ?? default, Stopwatch.GetElapsedTime(started), ThreadTime.Now - before, kernel.Steps, run?.Model.Records ?? 0, kernel.Trace.Hash, run?.Faults ?? [],
-            [.. kernel.Trace.Last]);
+            [.. kernel.Trace.Last], run?.Story?.Lines ?? [], run?.Story?.Acted ?? []);
     }
 }
 
@@ -54,6 +55,8 @@ internal static class SeedRun
 /// <param name="Hash">Hash of the complete trace.</param>
 /// <param name="Faults">The planned faults.</param>
 /// <param name="Last">The last lines of the trace.</param>
+/// <param name="Story">The steps of the operator who mixes features.</param>
+/// <param name="Acted">The features that have acted.</param>
 internal sealed record SeedResult(
     Scenario Scenario, ulong Seed, Exception? Failure, TimeSpan Virtual, TimeSpan Idle, TimeSpan Real, TimeSpan Processor, long Steps, long Records, ulong Hash, IReadOnlyList<Fault> Faults,
-    IReadOnlyList<string> Last);
+    IReadOnlyList<string> Last, IReadOnlyList<string> Story, IReadOnlySet<Feature> Acted);

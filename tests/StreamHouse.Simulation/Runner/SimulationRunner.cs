@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime;
+using StreamHouse.Simulation.Mixed;
 using StreamHouse.Simulation.Mutations;
 using StreamHouse.Simulation.Scenarios;
 
@@ -13,6 +14,7 @@ internal sealed class SimulationRunner(RunnerOptions options, TextWriter output)
     private readonly long _started = Stopwatch.GetTimestamp();
     private ulong _next = options.First;
     private readonly Dictionary<string, ScenarioTotal> _totals = options.Scenarios.ToDictionary(s => s.Name, _ => new ScenarioTotal());
+    private readonly PairTable _pairs = new();
     private int _ran;
     private int _failed;
 
@@ -43,6 +45,10 @@ internal sealed class SimulationRunner(RunnerOptions options, TextWriter output)
         foreach (Thread thread in threads)
         {
             thread.Join();
+        }
+        if (!_pairs.IsEmpty && options.First != options.Last)
+        {
+            output.WriteLine(_pairs);
         }
         foreach ((string scenario, ScenarioTotal total) in _totals)
         {
@@ -84,6 +90,7 @@ internal sealed class SimulationRunner(RunnerOptions options, TextWriter output)
     {
         _ran++;
         _totals[result.Scenario.Name].Add(result);
+        _pairs.Add(result.Acted);
         if (report is not null)
         {
             _failed++;

@@ -1,6 +1,7 @@
 using StreamHouse.Simulation.Balancing;
 using StreamHouse.Simulation.Clusters.Runs;
 using StreamHouse.Simulation.Cold;
+using StreamHouse.Simulation.Mixed;
 using StreamHouse.Simulation.Quorums;
 using StreamHouse.Simulation.Recovery;
 using StreamHouse.Simulation.Regions;
@@ -20,7 +21,7 @@ internal static class AllScenarios
         new Forwarding(), new References(), new Transactions(isLocal: false), new Transactions(isLocal: true),
         new GroupProtocols(), new LostStores(), new RaftNodes(), new RaftEngines(), new QuorumTopics(), new PlannedQuorum(), new LongWrites(),
         new RecoveryScenario(), new MirrorScenario(), new ActiveScenario(), new LateSchemas(),
-        .. BalanceScenarios.Every, .. ColdScenarios.Every, .. SplitScenarios.Every,
+        .. BalanceScenarios.Every, .. ColdScenarios.Every, .. SplitScenarios.Every, new MixedScenario(),
     ];
 
     /// <summary>Finds a scenario by name, including those that run only in tests or on request.</summary>

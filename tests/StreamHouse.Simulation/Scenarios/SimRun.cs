@@ -3,6 +3,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Simulation.Actors;
 using StreamHouse.Simulation.Checkers;
 using StreamHouse.Simulation.Kernel;
+using StreamHouse.Simulation.Mixed;
 using StreamHouse.Simulation.World;
 using StreamHouse.Simulation.World.Disk;
 using StreamHouse.Simulation.World.Metadata;
@@ -36,6 +37,9 @@ internal sealed class SimRun(SimWorld world, SimRandom random, IReadOnlySet<int>
 
     /// <summary>The planned faults in order, including omitted ones.</summary>
     public IReadOnlyList<Fault> Faults { get; private set; } = [];
+
+    /// <summary>The steps of the operator. Null in scenarios without one that mixes features.</summary>
+    public Story? Story { get; set; }
 
     /// <summary>Virtual time in which the run only waited for the collector.</summary>
     public TimeSpan Idle { get; set; }

@@ -16,6 +16,7 @@ internal sealed class SimWorld : IAsyncDisposable
 {
     private readonly List<SimNode> _nodes = [];
     private readonly List<SimWorld> _others = [];
+    private int _added;
 
     private SimWorld(SimKernel kernel, SimDatabase database, SimBucket bucket)
     {
@@ -97,11 +98,19 @@ internal sealed class SimWorld : IAsyncDisposable
     /// <param name="shared">Creates the cluster membership; null for a unified server.</param>
     public SimNode AddNode(BrokerOptions options, Func<string, ClusterMembership>? shared = null)
     {
-        string name = $"{Name}node{_nodes.Count}";
+        string name = $"{Name}node{_added++}";
         SimNode node = new(this, name, Options(options), shared?.Invoke(name));
         node.Disk.Faults = Disks;
         _nodes.Add(node);
         return node;
+    }
+
+    /// <summary>Removes a machine for good. The last one takes its place, so that the others keep theirs.</summary>
+    public void Retire(SimNode node)
+    {
+        node.Dispose();
+        _nodes[_nodes.IndexOf(node)] = _nodes[^1];
+        _nodes.RemoveAt(_nodes.Count - 1);
     }
 
     public async ValueTask DisposeAsync()

@@ -1,0 +1,156 @@
+using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Simulation.Clusters.Machines;
+using StreamHouse.Simulation.World.Network;
+using StreamHouse.Simulation.World.Nodes;
+
+namespace StreamHouse.Simulation.Mixed;
+
+/// <summary>The operator copies a data folder, and later puts it back. See docs/operate/backup.md.</summary>
+internal sealed class CopySteps(Stage stage, MirrorSteps mirrors, Counters counters) : IDisposable
+{
+    private readonly FolderCopy _copies = new();
+    private (Func<bool> Fits, Func<Task> PutBack)? _copy;
+
+    /// <summary>Whether a copy exists, and its machine still has the same role.</summary>
+    public bool MayPutBack => _copy?.Fits() == true;
+
+    public Task CopyAsync(Site site) => site.IsSingle ? CopySingleAsync(site) : CopyNodeAsync(site);
+
+    public Task PutBackAsync()
+    {
+        (Func<Task> putBack, _copy) = (_copy!.Value.PutBack, null);
+        return putBack();
+    }
+
+    public void Dispose() => _copies.Dispose();
+
+    // The guide says that the region loses what it has acknowledged since the copy. The other region must notice, and lose nothing.
+    private async Task CopySingleAsync(Site site)
+    {
+        SimNode node = site.Nodes[0];
+        await StopAsync(site, node);
+        (Func<Task> putBack, int era, int records, int increments) =
+            (await FolderCopy.OfSingleAsync(site.World, node), stage.Era, stage.Ledger.Records.Count, counters.Count);
+        stage.Story.Note($"copies the folder of {node.Name}");
+        site.Held.Remove(node);
+        stage.StartApplications();
+        _copy = (() => site.IsSingle && (era == stage.Era || site != stage.Home), PutBackAsync);
+
+        async Task PutBackAsync()
+        {
+            await StopAsync(site, node);
+            await counters.ExcuseAsync(site, increments);
+            bool isCut = stage.Sites.Count > 1 && stage.Random.Chance(0.6);
+            if (isCut)
+            {
+                stage.Regions.Isolate(site.Region);
+            }
+            await putBack();
+            stage.Story.Note(Feature.PutBack, $"puts the folder of {node.Name} back{(isCut ? ", while the regions are cut apart" : "")}");
+            site.Held.Remove(node);
+            if (site == stage.Home)
+            {
+                stage.HasNewHistory = true;
+                await stage.AuditAsync("After the folder was put back", missing => missing.Where(record => record.Number >= records));
+                await stage.FillOffsetsAsync(site);
+                stage.StartApplications();
+                await stage.Writer.HurryAsync(stage.Random.Next(2) * Math.Min(24, 2 * (stage.Ledger.Records.Count - records)));
+            }
+            await counters.WorkAsync(site);
+            stage.Regions.Reconnect();
+            await (site == stage.Home ? Task.CompletedTask : mirrors.ReturnAsync());
+            stage.StartApplications();
+        }
+    }
+
+    private async Task StopAsync(Site site, SimNode node)
+    {
+        await stage.StopApplicationsAsync(site);
+        await site.OrderAsync(static _ => Task.CompletedTask);
+        await site.HoldAsync(node);
+
+        // An upload of the stopped process may still be on its way.
+        await stage.WaitAsync(0.3);
+    }
+
+    // The guide forbids this, but snapshots of machines are common. So the cluster must lose nothing, or say so.
+    private async Task CopyNodeAsync(Site site)
+    {
+        SimNode node = stage.Random.Pick(site.Nodes);
+        await NodeSteps.AwaitPermissionAsync(site, node);
+        await site.UntilAsync(() => Task.FromResult(node.Broker is null ? $"{node.Name} does not serve." : null));
+        SimMachine machine = site.MachineOf(node)!;
+        Action putBack = _copies.OfNode(machine);
+        stage.Story.Note($"takes a snapshot of {node.Name}");
+        _copy = (() => site.Nodes.Contains(node), PutBackAsync);
+
+        async Task PutBackAsync()
+        {
+            SimNode[] others = [.. site.Nodes.Where(other => other != node)];
+            bool isOutvoted = site == stage.Home && stage.Random.Chance(0.3);
+            await NodeSteps.AwaitPermissionAsync(site, isOutvoted ? others[0] : node);
+            if (isOutvoted)
+            {
+                await LeaveOneWitnessAsync(site, stale: others[0], witness: others[1]);
+            }
+            putBack();
+            site.OnCopies.Add(node);
+            stage.Story.Note(Feature.PutBack, $"puts the snapshot of {node.Name} back");
+            await (isOutvoted ? ReturnWitnessAsync(site, stale: others[0], witness: others[1]) : NodeSteps.AwaitPermissionAsync(site, others[0]));
+        }
+    }
+
+    private async Task LeaveOneWitnessAsync(Site site, SimNode stale, SimNode witness)
+    {
+        stage.Story.Note($"stops {stale.Name}, and later {witness.Name} crashes");
+        await site.HoldAsync(stale);
+        await stage.Writer.HurryAsync(4);
+        await stage.StopApplicationsAsync(site);
+        site.Held.Add(witness);
+        site.MachineOf(witness)!.Kill();
+    }
+
+    // Two nodes that lack the last records may have formed a majority. That must be plain to see when the third is back.
+    private async Task ReturnWitnessAsync(Site site, SimNode stale, SimNode witness)
+    {
+        int refusals = site.Refusals;
+        site.OnCopies.UnionWith([stale, witness]);
+        site.Held.Remove(stale);
+        await stage.WaitAsync(6);
+        site.Held.Remove(witness);
+        for (int look = 0; look < 4 || await FindAlarmAsync(site) is not null; look++)
+        {
+            await stage.WaitAsync(1);
+            if (look == 15)
+            {
+                stage.Story.Note($"sees that {site.Name} is damaged");
+                stage.IsDamaged = true;
+                return;
+            }
+        }
+        await stage.AuditAsync("After a node was rolled back", missing => site.Refusals > refusals ? missing : []);
+        await stage.FillOffsetsAsync(site);
+        stage.StartApplications();
+    }
+
+    private async Task<string?> FindAlarmAsync(Site site)
+    {
+        foreach (SimNode node in site.Nodes)
+        {
+            try
+            {
+                HealthReport health = await new SimConnection(site.World.Network, stage.Kernel.World, node)
+                    .CallAsync(broker => broker.Server.CheckHealthAsync(default), TimeSpan.FromSeconds(3));
+                if (health.State != HealthState.Ready)
+                {
+                    return $"{node.Name} is {health.State}";
+                }
+            }
+            catch (Exception e) when (Site.IsPassing(e))
+            {
+                return e.Message;
+            }
+        }
+        return null;
+    }
+}

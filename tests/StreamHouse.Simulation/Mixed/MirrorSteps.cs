@@ -1,0 +1,215 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Mirrors;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Simulation.Mixed;
+
+/// <summary>What the operator does with the topic's mirror. See docs/operate/lose-a-region.md.</summary>
+internal sealed class MirrorSteps(Stage stage)
+{
+    private static readonly Func<TopicDescription, Task> Nothing = static _ => Task.CompletedTask;
+
+    /// <summary>Whether the other region is meant to follow the home.</summary>
+    public bool Follows { get; private set; }
+
+    /// <summary>Whether the other region still has the topic from before a promotion.</summary>
+    public bool MayFailBack => stage.Era > 0 && !Follows;
+
+    private Site Home => stage.Home;
+
+    private Site Away => stage.Away;
+
+    private MirrorRequest Request => new(Home.Name) { Topic = Stage.Topic, Durability = Away.Durability };
+
+    /// <summary>Creates the mirror. Some runs get a group that reads only there.</summary>
+    public async Task BeginAsync()
+    {
+        if (stage.Random.Chance(0.6))
+        {
+            stage.AddReader("report", Away, first: 0);
+        }
+        await CreateAsync();
+        stage.StartApplications();
+    }
+
+    /// <summary>Pauses the mirror. The next look at it resumes it.</summary>
+    public async Task PauseAsync()
+    {
+        await Away.OrderAsync(broker => broker.Mirrors.PauseAsync(Stage.Topic, default));
+        stage.Story.Note($"pauses the mirror in {Away.Name}");
+    }
+
+    /// <summary>Does what the mirror's state advises, until it says that it has everything. Then it must equal its source.</summary>
+    public async Task CatchUpAsync()
+    {
+        await stage.Writer.StopAsync();
+        List<Found> source = await stage.ReadAsync(Home);
+        await Away.UntilAsync(async () =>
+        {
+            MirrorStatus status = await StatusAsync();
+            if (!await TendAsync(status) || status.State != MirrorState.Copying || status.LagOffsets > 0)
+            {
+                return $"The mirror is {status.State}, and lags by {status.LagOffsets}. {status.Problem}";
+            }
+            List<Found> copy = await stage.ReadAsync(Away);
+            stage.Ledger.FindMissing(Away.Name, copy);
+            return source.Except(copy).Concat(copy.Except(source)).Where(found => !found.Record.IsTrimmed).ToList() is [var first, ..] all
+                ? $"The mirror says that it has everything, but differs from its source in {all.Count} records, such as {first.Record}."
+                : null;
+        });
+        stage.HasNewHistory = false;
+        stage.StartApplications();
+    }
+
+    /// <summary>The producer goes on until the seal refuses it. A promotion that takes long is cancelled.</summary>
+    public async Task PromoteAsync()
+    {
+        await stage.StopReadersAsync(Home);
+        await TendAsync(await StatusAsync());
+        stage.Story.Note($"asks for the promotion in {Away.Name}");
+        MirrorStatus status = await AskAsync(Promotion.Planned);
+        for (int looks = stage.Random.Chance(0.1) ? 1 : 32; status.State == MirrorState.Promoting; status = await StatusAsync())
+        {
+            await stage.WaitAsync(0.25);
+            if (--looks == 0)
+            {
+                stage.Story.Note($"cancels the promotion. {status.Problem}");
+                await AskAsync(Promotion.Cancel);
+            }
+            Require(looks > -400, $"The promotion neither ends nor is cancelled. {status.Problem}");
+        }
+        if (status.State == MirrorState.Promoted)
+        {
+            stage.Story.Note(Feature.Promote, $"has promoted the mirror in {Away.Name} without loss");
+            await stage.Writer.StopAsync();
+            Swap();
+            await stage.AuditAsync("After a planned promotion");
+        }
+        else
+        {
+            await Home.UntilAsync(async () => (await Home.DescribeAsync(Stage.Topic)).Config.IsSealed ? "The cancelled promotion has left its seal." : null);
+        }
+        stage.StartApplications();
+    }
+
+    /// <summary>The promotion names the offset at which each partition goes on. It does not know what a source with a new history has.</summary>
+    public async Task ForceAsync()
+    {
+        if (stage.Random.Chance(0.6))
+        {
+            stage.Regions.Isolate(Home.Region);
+            await stage.Writer.HurryAsync(stage.Random.Between(1, 4));
+        }
+        await stage.StopApplicationsAsync(Home);
+        await stage.StopApplicationsAsync(Away);
+        MirrorStatus status = await AskAsync(Promotion.Forced);
+        await Away.UntilAsync(async () => (status = await StatusAsync()).State == MirrorState.Promoted ? null : $"The promotion waits. {status.Problem}");
+        stage.Story.Note(Feature.Force, $"has promoted the mirror in {Away.Name} by force, at {string.Join(' ', status.Partitions.Select(p => p.Offset))}");
+        bool isBlind = stage.HasNewHistory;
+        Swap();
+        await stage.AuditAsync("After a forced promotion", missing => missing.Where(
+            r => isBlind || r.Place is var (partition, offset) && offset >= (status.Partitions.ElementAtOrDefault(partition)?.Offset ?? 0)));
+        await stage.FillOffsetsAsync(Home);
+        stage.Regions.Reconnect();
+        stage.StartApplications();
+    }
+
+    /// <summary>Makes the former home a mirror. The records that only it has must stay readable.</summary>
+    public async Task FailBackAsync()
+    {
+        List<Found> former = await stage.ReadAsync(Away);
+        try
+        {
+            MirrorRestart result = await RestartAsync(() => Away.OrderAsync(b => b.Mirrors.FailBackAsync(Request, Nothing, default)));
+            stage.Story.Note(Feature.FailBack, $"fails back in {Away.Name}, with {result.StrayOffsets} stray offsets");
+            Follows = true;
+            HashSet<Written> kept = [.. (await stage.ReadAsync(Home)).Select(found => found.Record)];
+            foreach (TopicDescription branch in (await Away.OrderAsync(b => Task.FromResult(b.Topics.List()))).Where(t => t.Name.Contains(".diverged")))
+            {
+                kept.UnionWith((await stage.ReadAsync(Away, branch.Name)).Select(found => found.Record));
+            }
+            Written? lost = former.Select(found => found.Record).FirstOrDefault(r => r.Place is not null && !r.IsTrimmed && !kept.Contains(r));
+            Require(lost is null, $"After the failback, neither the promoted topic nor a branch has {lost}.");
+        }
+        catch (BrokerException e) when (e.Code == BrokerErrorCode.InvalidRequest)
+        {
+            stage.Story.Note($"cannot fail back, and deletes the topic in {Away.Name}: {e.Message}");
+            await stage.StopReadersAsync(Away);
+            TopicId old = (await Away.DescribeAsync(Stage.Topic)).Id;
+            await Away.OrderAsync(broker => broker.Topics.Find(old) is null ? Task.CompletedTask : broker.TopicAdmin.DeleteAsync(old, default));
+            await CreateAsync();
+        }
+        stage.StartApplications();
+    }
+
+    /// <summary>Looks at a region whose folder was put back, and lets it follow the home again.</summary>
+    public async Task ReturnAsync()
+    {
+        if (!Follows && stage.Era == 0)
+        {
+            return;
+        }
+        if (await Away.FindAsync(Stage.Topic) is null)
+        {
+            await CreateAsync();
+            return;
+        }
+        await stage.FillOffsetsAsync(Away);
+        MirrorOverview overview = await Away.OrderAsync(broker => broker.Mirrors.DescribeAsync(null, default));
+        (Follows, stage.HasNewHistory) = (overview.Mirrors is [{ State: not MirrorState.Promoted }], true);
+    }
+
+    private async Task CreateAsync()
+    {
+        await Away.OrderAsync(broker => broker.Topics.Find(Stage.Topic) is null ? broker.Mirrors.CreateAsync(Request, default) : Task.CompletedTask);
+        stage.Story.Note(Feature.Mirror, $"creates the mirror in {Away.Name}");
+        (Follows, stage.HasNewHistory) = (true, false);
+        await stage.FillOffsetsAsync(Away);
+    }
+
+    private void Swap() => (stage.Home, Follows, stage.HasNewHistory, stage.Era) = (Away, false, false, stage.Era + 1);
+
+    private async Task<MirrorStatus> StatusAsync() => (await Away.OrderAsync(broker => broker.Mirrors.DescribeAsync(Stage.Topic, default))).Mirrors[0];
+
+    private async Task<MirrorStatus> AskAsync(Promotion promotion)
+    {
+        try
+        {
+            return await Away.OrderAsync(broker => broker.Mirrors.PromoteAsync(Stage.Topic, promotion, default));
+        }
+        catch (BrokerException e) when (e.Code == BrokerErrorCode.InvalidRequest)
+        {
+            stage.Story.Note($"is refused: {e.Message}");
+            return await StatusAsync();
+        }
+    }
+
+    // Returns whether the mirror has needed nothing.
+    private async Task<bool> TendAsync(MirrorStatus status)
+    {
+        if (status.State is not (MirrorState.Paused or MirrorState.Diverged or MirrorState.Behind))
+        {
+            return true;
+        }
+        stage.Story.Note($"finds the mirror in {Away.Name} {status.State}, and {(status.State == MirrorState.Paused ? "resumes" : "resets")} it");
+        await (status.State == MirrorState.Paused
+            ? Away.OrderAsync(broker => broker.Mirrors.ResumeAsync(Stage.Topic, default))
+            : (Task)RestartAsync(() => Away.OrderAsync(broker => broker.Mirrors.ResetAsync(Stage.Topic, Nothing, default))));
+        return false;
+    }
+
+    // The operator stops the consumers only if the product asks for it.
+    private async Task<MirrorRestart> RestartAsync(Func<Task<MirrorRestart>> restart)
+    {
+        try
+        {
+            return await restart();
+        }
+        catch (BrokerException e) when (e.Code == BrokerErrorCode.GroupSubscribedToTopic)
+        {
+            stage.Story.Note($"stops the consumers in {Away.Name}");
+            await stage.StopReadersAsync(Away);
+            return await restart();
+        }
+    }
+}

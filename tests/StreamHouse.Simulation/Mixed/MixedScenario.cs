@@ -1,0 +1,47 @@
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Simulation.Kernel;
+using StreamHouse.Simulation.Regions;
+using StreamHouse.Simulation.Scenarios;
+
+namespace StreamHouse.Simulation.Mixed;
+
+/// <summary>Switches on a random subset of the features, and lets an <see cref="Operator"/> use them.</summary>
+internal sealed class MixedScenario : Scenario
+{
+    private static readonly string[] Names = ["east", "west"];
+
+    public override string Name => "mixed";
+
+    public override async Task RunAsync(SimRun run)
+    {
+        HashSet<Feature> features = Choose(run.Random);
+        int count = features.Overlaps([Feature.Mirror, Feature.Counter]) ? 2 : 1, special = run.Random.Next(count);
+        using SimRegions regions = await SimRegions.StartAsync(run, [], hasCheckpoints: true);
+        foreach ((int index, string name) in Names.Take(count).Index())
+        {
+            Durability durability = index != special ? run.Random.Chance(0.1) ? Durability.Object : Durability.Local
+                : features.Contains(Feature.Grow) ? Durability.Local
+                : features.Overlaps([Feature.Wipe, Feature.Replace]) ? Durability.Quorum
+                : run.Random.Next(100) switch { < 84 => Durability.Local, < 96 => Durability.Object, _ => Durability.Quorum };
+            regions.Regions.Add(new SimRegion(regions, name, await run.World.AddRegionAsync(name), durability));
+        }
+        using Stage stage = new(run, regions);
+        stage.Story.Note($"has {string.Join(" and ", regions.Regions.Select(r => $"{r.Name} ({r.Durability})"))}, and plans {string.Join(' ', features.Order())}");
+        stage.Sites.ForEach(site => site.Start());
+        using Operator person = new(stage);
+        await person.RunAsync(features);
+    }
+
+    // A Raft cluster costs most, so few runs have one. Those have several of its features.
+    private static HashSet<Feature> Choose(SimRandom random)
+    {
+        (double ofNodes, double ofOthers) = (random.Chance(0.15) ? 0.55 : 0, random.Pick([0.25, 0.4, 0.55]));
+        HashSet<Feature> features =
+            [.. Enum.GetValues<Feature>().Where(f => random.Chance(f is Feature.Wipe or Feature.Replace or Feature.Grow ? ofNodes : ofOthers))];
+        if (features.Overlaps([Feature.Promote, Feature.Force]))
+        {
+            features.UnionWith(random.Chance(0.5) ? [Feature.Mirror, Feature.FailBack] : [Feature.Mirror]);
+        }
+        return features;
+    }
+}

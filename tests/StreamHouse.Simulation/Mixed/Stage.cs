@@ -1,0 +1,152 @@
+using StreamHouse.Broker;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Simulation.Actors;
+using StreamHouse.Simulation.Kernel;
+using StreamHouse.Simulation.Regions;
+using StreamHouse.Simulation.Scenarios;
+
+namespace StreamHouse.Simulation.Mixed;
+
+/// <summary>The regions and the applications on which the operator acts, and the audit of their topic.</summary>
+internal sealed class Stage : IDisposable
+{
+    public const string Topic = "orders";
+
+    private readonly SimRun _run;
+
+    public Stage(SimRun run, SimRegions regions)
+    {
+        (_run, Regions, Story) = (run, regions, run.Story = new Story(run.Kernel));
+        Sites = regions.Regions.ConvertAll(region => new Site(regions, region));
+        (Home, Writer) = (Sites[0], new Writer(run.Kernel, Ledger));
+    }
+
+    public SimRegions Regions { get; }
+
+    public Story Story { get; }
+
+    public SimRandom Random => _run.Random;
+
+    public SimKernel Kernel => _run.Kernel;
+
+    public List<Site> Sites { get; }
+
+    /// <summary>The region in which the producer writes.</summary>
+    public Site Home { get; set; }
+
+    public Site Away => Sites.First(site => site != Home);
+
+    public Ledger Ledger { get; } = new();
+
+    public Writer Writer { get; }
+
+    /// <summary>Each group with its region. Null for a group that moves with the producer.</summary>
+    public List<(GroupReader Reader, Site? Region)> Readers { get; } = [];
+
+    /// <summary>Counts the promotions. Checkpoints and copies from before one have a topic in another role.</summary>
+    public int Era { get; set; }
+
+    /// <summary>Whether the home's topic has got another history since the operator has last seen the mirror equal to it.</summary>
+    public bool HasNewHistory { get; set; }
+
+    /// <summary>Whether the product has reported damage that only a recovery mends. The run ends then.</summary>
+    public bool IsDamaged { get; set; }
+
+    public static async Task<bool> CommitAsync(LocalBroker broker, string group, MemberIdentity? member, OffsetCommit[] commits)
+    {
+        (await broker.Groups.CommitOffsetsAsync(group, member, commits, default)).ToList().ForEach(error => Site.Demand(error));
+        return true;
+    }
+
+    public Task WaitAsync(double seconds) => Kernel.DelayAsync(TimeSpan.FromSeconds(seconds));
+
+    /// <summary>Does something later, while the operator goes on.</summary>
+    public void After(double seconds, Action act) => Kernel.Schedule(Kernel.World, TimeSpan.FromSeconds(seconds), _ => act(), null);
+
+    public GroupReader AddReader(string group, Site? region, int? first)
+    {
+        Readers.Add((new GroupReader(Kernel, Ledger, group) { First = first, IsSlow = Random.Chance(0.5) }, region));
+        return Readers[^1].Reader;
+    }
+
+    public IEnumerable<GroupReader> ReadersIn(Site site) => Readers.Where(r => (r.Region ?? Home) == site).Select(r => r.Reader);
+
+    public void StartApplications()
+    {
+        Writer.Start(Home);
+        Readers.ForEach(r => r.Reader.Start(r.Region ?? Home));
+    }
+
+    public async Task StopApplicationsAsync(Site site)
+    {
+        await (site == Home ? Writer.StopAsync() : Task.CompletedTask);
+        await StopReadersAsync(site);
+    }
+
+    public async Task StopReadersAsync(Site site)
+    {
+        foreach (Task stop in ReadersIn(site).Select(reader => reader.StopAsync()).ToList())
+        {
+            await stop;
+        }
+    }
+
+    /// <summary>Resets the stopped groups of a region to the start of each partition in which they have no offset.</summary>
+    public async Task FillOffsetsAsync(Site site)
+    {
+        foreach (string group in ReadersIn(site).Select(reader => reader.Group))
+        {
+            List<TopicPartition> lacking = await ListWithoutOffsetAsync(site, group);
+            if (lacking.Count > 0)
+            {
+                await site.AskAsync(broker => CommitAsync(broker, group, null, [.. lacking.Select(p => new OffsetCommit(p, 0))]), group);
+            }
+        }
+    }
+
+    public static async Task<List<TopicPartition>> ListWithoutOffsetAsync(Site site, string group)
+    {
+        TopicDescription topic = await site.DescribeAsync(Topic);
+        IReadOnlyList<GroupOffset> offsets = await site.AskAsync(broker => broker.Groups.FetchOffsetsAsync(group, null, default), group);
+        return [.. Enumerable.Range(0, topic.Partitions).Select(p => new TopicPartition(topic.Id, p)).Except(offsets.Select(o => o.Partition))];
+    }
+
+    /// <summary>Reads a whole topic.</summary>
+    public async Task<List<Found>> ReadAsync(Site site, string name = Topic)
+    {
+        TopicDescription topic = await site.DescribeAsync(name);
+        List<Found> log = [];
+        for ((int partition, long next) = (0, 0); partition < topic.Partitions;)
+        {
+            (TopicPartition asked, long from) = (new(topic.Id, partition), next);
+            Fetched fetched = await site.AskAsync(
+                async broker =>
+                {
+                    Fetched read = await Requests.FetchAsync(broker, asked, from, 1 << 20, TimeSpan.Zero, consistency: ReadConsistency.Linearizable);
+                    Site.Demand(from < read.LogStart ? BrokerErrorCode.None : read.Error, read.Message);
+                    return read;
+                },
+                $"{partition}");
+            (List<Found> records, next) = Ledger.Read(fetched, partition, Math.Max(from, fetched.LogStart));
+            log.AddRange(records);
+            (partition, next) = next >= fetched.HighWatermark && fetched.Error == BrokerErrorCode.None ? (partition + 1, 0) : (partition, next);
+        }
+        return log;
+    }
+
+    /// <summary>Reads the home's topic while the producer is stopped. It may lack only the records whose loss was announced.</summary>
+    /// <param name="when">The step, for the message.</param>
+    /// <param name="wasAnnounced">Chooses among the missing records those that the step has announced.</param>
+    public async Task AuditAsync(string when, Func<List<Written>, IEnumerable<Written>>? wasAnnounced = null)
+    {
+        List<Written> missing = Ledger.FindMissing(Home.Name, await ReadAsync(Home));
+        (wasAnnounced?.Invoke(missing) ?? []).ToList().ForEach(record => record.IsExcused = true);
+        missing.RemoveAll(record => record.IsExcused);
+        Require(missing.Count == 0, $"{when}, {Home.Name} has lost {missing.Count} acknowledged records in silence, such as {missing.FirstOrDefault()}.");
+    }
+
+    public void Dispose() => Sites.ForEach(site => site.Dispose());
+}

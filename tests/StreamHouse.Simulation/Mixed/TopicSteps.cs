@@ -1,0 +1,127 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Recovery;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Records.Partitioning;
+using StreamHouse.Simulation.Regions;
+using StreamHouse.Simulation.Scenarios;
+
+namespace StreamHouse.Simulation.Mixed;
+
+/// <summary>What the operator does to the home's topic. See docs/operate/recovery.md and docs/operate/splits.md.</summary>
+internal sealed class TopicSteps(Stage stage)
+{
+    private (CheckpointEntry Entry, int Era)? _checkpoint;
+
+    /// <summary>Whether the home has made a checkpoint since its promotion.</summary>
+    public bool MayRestore => _checkpoint?.Era == stage.Era;
+
+    private Site Home => stage.Home;
+
+    public async Task CreateAsync()
+    {
+        await Home.OrderAsync(broker => broker.Topics.Find(Stage.Topic) is not null ? Task.CompletedTask
+            : broker.TopicAdmin.CreateAsync(Stage.Topic, 1, Home.Durability, EngineOptions.Topic, default));
+        stage.AddReader("billing", region: null, first: 0);
+        await stage.FillOffsetsAsync(Home);
+    }
+
+    public async Task MakeCheckpointAsync()
+    {
+        _checkpoint = (await Home.OrderAsync(broker => broker.Recovery!.CreateCheckpointAsync(default)), stage.Era);
+        stage.Story.Note($"makes a checkpoint in {Home.Name}");
+    }
+
+    /// <summary>The dry run announces how many records are lost at most.</summary>
+    public async Task RestoreAsync()
+    {
+        await stage.StopApplicationsAsync(Home);
+        BranchRequest request = new(BranchKind.Restore, Stage.Topic, Stage.Topic) { At = _checkpoint!.Value.Entry.TakenAt };
+        try
+        {
+            long later = (await Home.OrderAsync(broker => broker.Recovery!.BranchAsync(request with { IsDryRun = true }, default))).LaterRecords;
+            await Home.OrderAsync(broker => broker.Recovery!.BranchAsync(request, default));
+            stage.Story.Note(Feature.Restore, $"restores the topic in {Home.Name}, and hears that {later} records may be lost");
+            await ContinueAsync("After the restore", missing => missing.Count <= later ? missing : []);
+            await stage.FillOffsetsAsync(Home);
+        }
+        catch (BrokerException e) when (e.Code == BrokerErrorCode.NoCheckpoint)
+        {
+            stage.Story.Note($"cannot restore: {e.Message}");
+        }
+        stage.StartApplications();
+    }
+
+    public async Task UndeleteAsync()
+    {
+        await stage.StopApplicationsAsync(Home);
+
+        // The deletion loses the tail if its last upload is slow. The guide advises a checkpoint before a risky step.
+        await Home.OrderAsync(broker => broker.Recovery!.CreateCheckpointAsync(default));
+        TopicId deleted = (await Home.DescribeAsync(Stage.Topic)).Id;
+        await Home.OrderAsync(broker => broker.Topics.Find(deleted) is null ? Task.CompletedTask : broker.TopicAdmin.DeleteAsync(deleted, default));
+        await stage.WaitAsync(stage.Random.NextDouble());
+        BranchRequest request = new(BranchKind.Undelete, Stage.Topic, Stage.Topic);
+        await Home.OrderAsync(broker => broker.Topics.Find(Stage.Topic) is null ? broker.Recovery!.BranchAsync(request, default) : Task.CompletedTask);
+        stage.Story.Note(Feature.Undelete, $"deletes and undeletes the topic in {Home.Name}");
+        await ContinueAsync("After the undelete", wasAnnounced: null);
+        stage.StartApplications();
+    }
+
+    /// <summary>Deletes what the groups in the home have read.</summary>
+    public async Task TrimAsync()
+    {
+        TopicDescription topic = await Home.DescribeAsync(Stage.Topic);
+        TopicPartition partition = new(topic.Id, stage.Random.Next(topic.Partitions));
+        long before = long.MaxValue;
+        foreach (string group in stage.ReadersIn(Home).Select(reader => reader.Group))
+        {
+            IReadOnlyList<GroupOffset> offsets = await Home.AskAsync(broker => broker.Groups.FetchOffsetsAsync(group, [partition], default), group);
+            before = Math.Min(before, offsets is [{ } found] ? found.Offset : 0);
+        }
+        if (before > 0)
+        {
+            stage.Ledger.Records.Where(r => r.Place is var (p, offset) && p == partition.Partition && offset < before).ToList()
+                .ForEach(record => record.IsTrimmed = true);
+            await Home.AskAsync(broker => broker.Partitions.DeleteRecordsAsync(partition, before, default), $"{partition.Partition}");
+            stage.Story.Note(Feature.Trim, $"trims partition {partition.Partition} in {Home.Name} before {before}");
+        }
+    }
+
+    /// <summary>Begins a split. The next steps may meet it while it runs.</summary>
+    public async Task SplitAsync()
+    {
+        TopicDescription topic = await Home.DescribeAsync(Stage.Topic);
+        try
+        {
+            await Home.OrderAsync(broker => SimRemoteLog.Require(broker, Stage.Topic).Partitions > topic.Partitions ? Task.CompletedTask
+                : broker.Splits.SplitAsync(topic.Id, KeyHash.Murmur2, dryRun: false, default));
+            stage.Story.Note(Feature.Split, $"splits the topic in {Home.Name} into {2 * topic.Partitions}");
+        }
+        catch (BrokerException e) when (e.Code == BrokerErrorCode.InvalidPartitions)
+        {
+            stage.Story.Note($"cannot split: {e.Message}");
+        }
+    }
+
+    /// <summary>Starts a group that has no offsets. It must get all records after its start.</summary>
+    public async Task AddLateGroupAsync()
+    {
+        GroupReader reader = stage.AddReader("late", region: null, first: null);
+        reader.Start(Home);
+        await Home.UntilAsync(() => Task.FromResult(reader.First is null ? "The new group gets no partition." : null));
+        stage.Story.Note(Feature.LateGroup, $"has started a new group in {Home.Name}, before record {reader.First}");
+    }
+
+    // The paused cleanup must protect the records from a retention that they have passed.
+    private async Task ContinueAsync(string when, Func<List<Written>, IEnumerable<Written>>? wasAnnounced)
+    {
+        stage.HasNewHistory = true;
+        await stage.AuditAsync(when, wasAnnounced);
+        if (await Home.DescribeAsync(Stage.Topic) is { Config.IsCleanupPaused: true } topic && stage.Random.Chance(0.6))
+        {
+            stage.Story.Note("lowers the retention while the cleanup is paused");
+            await Home.OrderAsync(broker => broker.TopicAdmin.ChangeConfigAsync(topic.Id, [new("retention.ms", TopicConfigOperation.Set, "1000")], default));
+        }
+    }
+}
