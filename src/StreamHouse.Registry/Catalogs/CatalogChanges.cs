@@ -8,7 +8,7 @@ using StreamHouse.Contracts.Schemas;
 namespace StreamHouse.Registry.Catalogs;
 
 /// <summary>Changes that are stored together. This is the one place that knows the format of the documents.</summary>
-internal sealed class CatalogChanges(long lastId)
+internal sealed class CatalogChanges(long lastId, Func<int, int, int> random)
 {
     private const string SchemaKind = "schema", VersionKind = "version", SettingsKind = "settings", RemovedKind = "removed", CounterKind = "counter";
 
@@ -65,11 +65,11 @@ internal sealed class CatalogChanges(long lastId)
         }
     }
 
-    /// <summary>Moves the counter of ids. The document only raises the revision, so that the other servers notice.</summary>
-    public void MoveCounter(int place)
+    /// <summary>Moves the counter of ids to a random place. The document only raises the revision, so that the other servers notice.</summary>
+    public void MoveCounter(Catalog catalog)
     {
-        LastId = place;
-        _documents.Add(new($"{CounterKind}::", place.ToString(CultureInfo.InvariantCulture)));
+        LastId = SchemaIds.Draw(catalog, random);
+        _documents.Add(new($"{CounterKind}::", LastId.ToString(CultureInfo.InvariantCulture)));
     }
 
     public void Put(SubjectVersion version) => _documents.Add(

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Schemas;
 
@@ -25,6 +26,9 @@ internal sealed class CatalogKeeper(ISchemaStore store, RegistryOptions options,
 
     // The metadata has failed or kept a request waiting. Requests do not wait for it until it answers again.
     private volatile bool _isAway;
+
+    /// <summary>Draws a number from the first bound up to, but not including, the second.</summary>
+    public Func<int, int, int> Random { get; set; } = RandomNumberGenerator.GetInt32;
 
     public Catalog Current => Volatile.Read(ref _current);
 
@@ -84,7 +88,7 @@ internal sealed class CatalogKeeper(ISchemaStore store, RegistryOptions options,
             for (Catalog before = IsComplete || (_isLoaded && !asksStore) ? Current : await ReadAsync(); ; before = await ReadAsync())
             {
                 ct.ThrowIfCancellationRequested();
-                CatalogChanges changes = new(before.LastId);
+                CatalogChanges changes = new(before.LastId, Random);
                 T result = change(before, changes);
                 if (changes.Documents.Count == 0 || await TryStoreAsync(before, changes))
                 {
@@ -130,7 +134,8 @@ internal sealed class CatalogKeeper(ISchemaStore store, RegistryOptions options,
     // A read that is already running may have missed a change, so callers share the one that follows it.
     private async Task<Catalog> ReadAfterAsync(Task running)
     {
-        await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        await running.ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
         lock (_gate)
         {
             (_running, _next) = (_next!, null);

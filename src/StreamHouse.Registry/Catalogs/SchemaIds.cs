@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-
 namespace StreamHouse.Registry.Catalogs;
 
 /// <summary>
@@ -20,11 +18,11 @@ internal static class SchemaIds
         id < LinkedMin || id >= LinkedMax + Distance || AreClose(counter, id) ? Math.Max(counter, id) : counter;
 
     /// <summary>Draws a place for the counter that is far from all known ids.</summary>
-    public static int Draw(Catalog catalog)
+    public static int Draw(Catalog catalog, Func<int, int, int> random)
     {
         for (int draws = 1; ; draws++)
         {
-            int place = RandomNumberGenerator.GetInt32(LinkedMin, LinkedMax);
+            int place = random(LinkedMin, LinkedMax);
             if (draws == DrawsMax || (!AreClose(place, catalog.LastId) && !catalog.HasIdBetween(place - Distance, place + Distance)))
             {
                 return place;

@@ -121,7 +121,7 @@ internal sealed class Registration(Catalog catalog, string subject, long nowMs, 
     {
         if (isLinked && catalog.LastId < SchemaIds.LinkedMin)
         {
-            changes.MoveCounter(SchemaIds.Draw(catalog));
+            changes.MoveCounter(catalog);
         }
         for (long id = changes.LastId + 1; id <= int.MaxValue; id++)
         {

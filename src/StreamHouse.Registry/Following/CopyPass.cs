@@ -130,7 +130,7 @@ internal sealed class CopyPass(
             changes.Put(new StoredSchema(version.Id, version.Guid ?? SchemaHashes.GuidOf(draft.Source), draft.Fingerprint, draft.Source));
             if (SchemaIds.AreClose(catalog.LastId, version.Id))
             {
-                changes.MoveCounter(SchemaIds.Draw(catalog));
+                changes.MoveCounter(catalog);
             }
         }
         SubjectVersion? changed = Place(catalog, version);

@@ -151,7 +151,7 @@ internal sealed class SchemaLinkFollower : IDisposable
             bool moves = catalog.LastId < SchemaIds.LinkedMin || SchemaIds.AreClose(catalog.LastId, counter);
             if (moves)
             {
-                changes.MoveCounter(SchemaIds.Draw(catalog));
+                changes.MoveCounter(catalog);
             }
             return moves;
         },
