@@ -19,6 +19,12 @@ internal sealed record Written(int Number, string Key)
     /// <summary>Whether the operator has asked for its deletion.</summary>
     public bool IsTrimmed { get; set; }
 
+    /// <summary>The id that its serializer has got, and the only field of that schema.</summary>
+    public (int Id, string Field)? Schema { get; set; }
+
+    /// <summary>Whether the product has said that its schema may be missing or wrong.</summary>
+    public bool MayBeMisread { get; set; }
+
     public bool IsOwed => Place is not null && !IsExcused && !IsTrimmed;
 
     public byte[] Value => Encoding.ASCII.GetBytes(Number.ToString(CultureInfo.InvariantCulture));

@@ -102,11 +102,15 @@ internal sealed class MirrorSteps(Stage stage)
         }
         await stage.StopApplicationsAsync(Home);
         await stage.StopApplicationsAsync(Away);
+        bool namesSchemas = (await StatusAsync()).Problem?.Contains("Schemas are missing", StringComparison.Ordinal) == true;
         MirrorStatus status = await AskAsync(Promotion.Forced);
         await Away.UntilAsync(async () => (status = await StatusAsync()).State == MirrorState.Promoted ? null : $"The promotion waits. {status.Problem}");
         stage.Story.Note(Feature.Force, $"has promoted the mirror in {Away.Name} by force, at {string.Join(' ', status.Partitions.Select(p => p.Offset))}");
         bool isBlind = stage.HasNewHistory;
         Swap();
+
+        // Schemas that were not copied yet are a part of the loss. An id of another schema must have been reported.
+        (await stage.ListMisreadAsync(await stage.ReadAsync(Home))).ForEach(m => m.Record.MayBeMisread |= m.Field is null || namesSchemas);
         await stage.AuditAsync("After a forced promotion", missing => missing.Where(
             r => isBlind || r.Place is var (partition, offset) && offset >= (status.Partitions.ElementAtOrDefault(partition)?.Offset ?? 0)));
         await stage.FillOffsetsAsync(Home);

@@ -25,7 +25,7 @@ internal sealed class MixedScenario : Scenario
                 : run.Random.Next(100) switch { < 84 => Durability.Local, < 96 => Durability.Object, _ => Durability.Quorum };
             regions.Regions.Add(new SimRegion(regions, name, await run.World.AddRegionAsync(name), durability));
         }
-        using Stage stage = new(run, regions);
+        using Stage stage = new(run, regions, features);
         stage.Story.Note($"has {string.Join(" and ", regions.Regions.Select(r => $"{r.Name} ({r.Durability})"))}, and plans {string.Join(' ', features.Order())}");
         stage.Sites.ForEach(site => site.Start());
         using Operator person = new(stage);

@@ -24,6 +24,7 @@ internal sealed class Operator : IDisposable
     {
         await _topic.CreateAsync();
         await (features.Contains(Feature.Counter) ? _counters.CreateAsync() : Task.CompletedTask);
+        await (features.Contains(Feature.Schemas) ? _topic.RegisterSchemaAsync(_stage.Home) : Task.CompletedTask);
         _stage.StartApplications();
         List<Step> agenda = [.. features.Order().SelectMany(StepsOf)];
         while (!_stage.IsDamaged && agenda.FindAll(step => step.IsPossible()) is [_, ..] possible)
@@ -59,11 +60,12 @@ internal sealed class Operator : IDisposable
         Feature.Force => [new(_mirrors.ForceAsync, () => _mirrors.Follows)],
         Feature.FailBack => Repeat(() => new(_mirrors.FailBackAsync, () => _mirrors.MayFailBack)),
         Feature.Counter => [On(_ => true, _counters.WorkAsync)],
+        Feature.Schemas => [new(() => _topic.RegisterSchemaAsync(_stage.Home)), .. Repeat(() => On(_ => true, _topic.RegisterSchemaAsync))],
         Feature.WrongClock => [On(_ => true, _nodes.SetClockAsync), new(_nodes.CorrectClocksAsync)],
         Feature.Stall => Repeat(() => On(_ => true, _nodes.StallAsync)),
         Feature.Crash => Repeat(() => On(_ => true, _nodes.CrashAsync)),
         Feature.CutLink => [new(_nodes.CutLinkAsync, () => _mirrors.Follows || _counters.Count > 0)],
-        _ => [],
+        _ => throw new ArgumentOutOfRangeException(nameof(feature)),
     };
 
     private Step On(Predicate<Site> fits, Func<Site, Task> take) => new(() => take(Random.Pick(_stage.Sites.FindAll(fits))), () => _stage.Sites.Exists(fits));

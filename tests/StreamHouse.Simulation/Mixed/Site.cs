@@ -18,7 +18,7 @@ using StreamHouse.Storage.Checkpoints;
 namespace StreamHouse.Simulation.Mixed;
 
 /// <summary>The servers of one region: a single server, a fleet or a Raft cluster. It starts them again when they end.</summary>
-internal sealed class Site(SimRegions all, SimRegion region) : IDisposable
+internal sealed class Site(SimRegions all, SimRegion region, IReadOnlySet<Feature> features) : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
 
@@ -63,6 +63,8 @@ internal sealed class Site(SimRegions all, SimRegion region) : IDisposable
 
     private SimKernel Kernel => World.Kernel;
 
+    private IEnumerable<SimRegion> Others => all.Regions.Where(other => other != region);
+
     public void Start()
     {
         World.Bucket.IsLocal = IsSingle;
@@ -93,10 +95,11 @@ internal sealed class Site(SimRegions all, SimRegion region) : IDisposable
         SimMachine machine = Cluster!.Add();
         SimNode node = machine.Engine = World.AddNode(Options, MembershipOf);
 
-        // A slow repair leaves time for the operator's next step.
+        // A slow repair leaves time to wipe the next disk too early. A leave or a growth would only take long.
+        int repairRate = features.Overlaps([Feature.Replace, Feature.Grow]) ? 64 << 20 : 32 << 10;
         machine.Options = machine.Options with
         {
-            Name = node.Name, Tick = TimeSpan.FromMilliseconds(100), RepairBytesPerSecond = _random.Pick([8 << 10, 64 << 20]),
+            Name = node.Name, Tick = TimeSpan.FromMilliseconds(100), RepairBytesPerSecond = repairRate,
             ScanInterval = TimeSpan.FromMinutes(1), SnapshotAfterBytes = 256 << 10,
         };
         node.Ended = machine.Kill;
@@ -201,7 +204,9 @@ internal sealed class Site(SimRegions all, SimRegion region) : IDisposable
 
     private BrokerPorts AddPorts(SimNode node, BrokerPorts ports) => ports with
     {
-        Links = all.Regions.Where(other => other != region).ToDictionary(o => o.Name, IRemoteLog (o) => new SimRemoteLog(all.Network, node.Process, o)),
+        Links = Others.ToDictionary(other => other.Name, IRemoteLog (other) => new SimRemoteLog(all.Network, node.Process, other)),
+        LinkedSchemas = !features.Contains(Feature.Schemas) ? null
+            : new SimRegistry(node, ports, Cluster is null ? World.Database.Store : ports.Metadata, all.Network, Others),
     };
 
     private async Task SuperviseAsync()

@@ -17,10 +17,10 @@ internal sealed class Stage : IDisposable
 
     private readonly SimRun _run;
 
-    public Stage(SimRun run, SimRegions regions)
+    public Stage(SimRun run, SimRegions regions, IReadOnlySet<Feature> features)
     {
         (_run, Regions, Story) = (run, regions, run.Story = new Story(run.Kernel));
-        Sites = regions.Regions.ConvertAll(region => new Site(regions, region));
+        Sites = regions.Regions.ConvertAll(region => new Site(regions, region, features));
         (Home, Writer) = (Sites[0], new Writer(run.Kernel, Ledger));
     }
 
@@ -142,10 +142,25 @@ internal sealed class Stage : IDisposable
     /// <param name="wasAnnounced">Chooses among the missing records those that the step has announced.</param>
     public async Task AuditAsync(string when, Func<List<Written>, IEnumerable<Written>>? wasAnnounced = null)
     {
-        List<Written> missing = Ledger.FindMissing(Home.Name, await ReadAsync(Home));
+        List<Found> log = await ReadAsync(Home);
+        List<Written> missing = Ledger.FindMissing(Home.Name, log);
         (wasAnnounced?.Invoke(missing) ?? []).ToList().ForEach(record => record.IsExcused = true);
         missing.RemoveAll(record => record.IsExcused);
         Require(missing.Count == 0, $"{when}, {Home.Name} has lost {missing.Count} acknowledged records in silence, such as {missing.FirstOrDefault()}.");
+        (Written Record, string? Field) misread = (await ListMisreadAsync(log)).Find(m => m.Record.IsOwed && !m.Record.MayBeMisread);
+        Require(misread.Record is null, $"{when}, {Home.Name} reads {misread.Record} with {misread.Field ?? "no schema"}, not {misread.Record?.Schema?.Field}.");
+    }
+
+    /// <summary>Returns the records whose schema id is unknown in the home, or stands for a schema with another field.</summary>
+    public async Task<List<(Written Record, string? Field)>> ListMisreadAsync(List<Found> log)
+    {
+        List<(Written, string?)> misread = [];
+        foreach (IGrouping<int, Written> records in log.Select(found => found.Record).Where(r => r.Schema is not null).GroupBy(r => r.Schema!.Value.Id))
+        {
+            string? field = await Home.AskAsync(broker => SimRegistry.Of(broker).FindFieldAsync(records.Key));
+            misread.AddRange(records.Where(record => record.Schema!.Value.Field != field).Select(record => (record, field)));
+        }
+        return misread;
     }
 
     public void Dispose() => Sites.ForEach(site => site.Dispose());

@@ -12,6 +12,7 @@ namespace StreamHouse.Simulation.Mixed;
 internal sealed class TopicSteps(Stage stage)
 {
     private (CheckpointEntry Entry, int Era)? _checkpoint;
+    private int _schemas;
 
     /// <summary>Whether the home has made a checkpoint since its promotion.</summary>
     public bool MayRestore => _checkpoint?.Era == stage.Era;
@@ -111,6 +112,15 @@ internal sealed class TopicSteps(Stage stage)
         reader.Start(Home);
         await Home.UntilAsync(() => Task.FromResult(reader.First is null ? "The new group gets no partition." : null));
         stage.Story.Note(Feature.LateGroup, $"has started a new group in {Home.Name}, before record {reader.First}");
+    }
+
+    /// <summary>Registers a new schema. In the home, the producer uses it from now on.</summary>
+    public async Task RegisterSchemaAsync(Site site)
+    {
+        string field = $"field{++_schemas}";
+        int id = await site.AskAsync(broker => SimRegistry.Of(broker).RegisterAsync(field));
+        stage.Story.Note(Feature.Schemas, $"registers a schema with {field} in {site.Name}, which gets the id {id}");
+        stage.Writer.Field = site == Home ? field : stage.Writer.Field;
     }
 
     // The paused cleanup must protect the records from a retention that they have passed.

@@ -21,7 +21,11 @@ internal sealed class Writer(SimKernel kernel, Ledger ledger) : Application(kern
     private readonly Dictionary<int, int> _sequences = [];
     private TopicDescription? _topic;
     private long? _id;
+    private (int Id, string Field)? _schema;
     private int _urgent;
+
+    /// <summary>The only field of its records' schema, which it registers as serializers do. Null for records without a schema.</summary>
+    public string? Field { get; set; }
 
     /// <summary>Sends some records without a pause, and waits for their outcomes.</summary>
     public async Task HurryAsync(int records)
@@ -38,7 +42,12 @@ internal sealed class Writer(SimKernel kernel, Ledger ledger) : Application(kern
     {
         TopicDescription topic = _topic = _topic is null || Random.Chance(0.3) ? await site.DescribeAsync(Stage.Topic) : _topic;
         _id ??= await site.AskAsync(b => b.Partitions.NewProducerIdAsync(default));
+        if (Field is { } field && _schema?.Field != field)
+        {
+            _schema = (await site.AskAsync(broker => SimRegistry.Of(broker).RegisterAsync(field)), field);
+        }
         Written record = ledger.Make(Random.Pick(Keys));
+        record.Schema = _schema;
         byte[] key = Encoding.ASCII.GetBytes(record.Key);
         int partition = KeyPartitioner.PartitionOf(key, topic.Partitions);
         using RecordBatchBuilder builder = new();
@@ -72,7 +81,7 @@ internal sealed class Writer(SimKernel kernel, Ledger ledger) : Application(kern
 
     private void Forget()
     {
-        (_topic, _id) = (null, null);
+        (_topic, _id, _schema) = (null, null, null);
         _sequences.Clear();
     }
 }
