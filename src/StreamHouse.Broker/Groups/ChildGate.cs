@@ -59,11 +59,11 @@ internal sealed class ChildGate(ITopicCatalog topics, GroupTimers timers, Failur
     /// <summary>Trusts an earlier coordinator until the first review. Otherwise each takeover would revoke the children.</summary>
     public void Adopt(IEnumerable<TopicPartition> assigned)
     {
-        _joined = new JoinedEnds(timers, Left) { IsContinued = true };
         foreach (TopicPartition child in assigned.Where(p => topics.Find(p.Topic)?.Splits?.Of(p.Partition) is not null))
         {
             (_released ??= []).Add(child);
         }
+        _joined = new JoinedEnds(timers, Left) { Adopted = [.. _released ?? []] };
     }
 
     /// <summary>Forgets the verdict, because the group is empty, and anyone may reset its offsets.</summary>

@@ -16,8 +16,10 @@ internal sealed class JoinedEnds(GroupTimers timers, Dictionary<TopicPartition, 
     private readonly Dictionary<TopicId, int> _partitionsAtJoin = [];
     private readonly Dictionary<TopicPartition, (long End, long Due)> _ends = [];
 
-    /// <summary>Whether an earlier coordinator saw the group join. The children's present ends would then skip records.</summary>
-    public bool IsContinued { get; init; }
+    /// <summary>
+    /// The children that an earlier coordinator has assigned. Null unless one saw the group join. The present ends would then skip records.
+    /// </summary>
+    public HashSet<TopicPartition>? Adopted { get; init; }
 
     /// <summary>Notes the subscribed topics. Returns the children whose ends are still unknown.</summary>
     public List<TopicPartition> Follow(List<TopicDescription> subscribed)
@@ -40,9 +42,13 @@ internal sealed class JoinedEnds(GroupTimers timers, Dictionary<TopicPartition, 
         foreach (TopicPartition child in review.Unmeasured)
         {
             // A group without commits starts anew in all partitions.
-            bool resumes = left.Remove(child, out long end) && review.Offsets?.Any(o => o.Partition.Topic == child.Topic) != false;
-            end = resumes ? end : IsContinued ? 0 : review.Ends.GetValueOrDefault(child);
-            _ends.TryAdd(child, (end, released.Contains(child) && !resumes ? long.MinValue : long.MaxValue));
+            bool hasCommits = review.Offsets?.Any(o => o.Partition.Topic == child.Topic) != false;
+            bool resumes = left.Remove(child, out long end) && hasCommits;
+
+            // A member may have got the child from the earlier coordinator, and not its end.
+            bool hasWaited = resumes || (Adopted is not null && (hasCommits || !Adopted.Contains(child)));
+            end = resumes ? end : Adopted is null ? review.Ends.GetValueOrDefault(child) : 0;
+            _ends.TryAdd(child, (end, released.Contains(child) && !hasWaited ? long.MinValue : long.MaxValue));
         }
         foreach (TopicPartition child in released)
         {
@@ -58,6 +64,7 @@ internal sealed class JoinedEnds(GroupTimers timers, Dictionary<TopicPartition, 
         .Select(one => KeyValuePair.Create(one.Key, one.Value.End)).UnionBy(left, one => one.Key).ToDictionary();
 
     /// <summary>Returns the end of a child that has waited, and was released lately.</summary>
-    public long? Find(TopicPartition child) =>
-        _ends.TryGetValue(child, out (long End, long Due) known) && known.Due != long.MaxValue && timers.Now < known.Due ? known.End : null;
+    public long? Find(TopicPartition child) => _ends.TryGetValue(child, out (long End, long Due) known)
+        ? known.Due != long.MaxValue && timers.Now < known.Due ? known.End : null
+        : Adopted?.Contains(child) == true ? left.GetValueOrDefault(child) : null;
 }

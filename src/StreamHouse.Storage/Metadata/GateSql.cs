@@ -30,15 +30,18 @@ internal static class GateSql
         {
             return null;
         }
-        if (key.Partition < promoted)
+        if (key.Partition < promoted && session.Execute(
+            $"""
+            INSERT INTO mirror_promotions (topic_id, partition, "offset", source_epoch, source_offset)
+            VALUES (@topic, @partition, @end, coalesce((SELECT max(epoch) FROM mirror_epochs WHERE {OnePartition} AND from_offset < @end), -1), @seen)
+            ON CONFLICT (topic_id, partition) DO NOTHING
+            """,
+            topic, partition, ("@end", change.EndOffset), ("@seen", change.SourceOffset)) == 1)
         {
+            // The offsets that a reset or a failback has kept may lie beyond the copy. Their groups would skip the new records.
             session.Execute(
-                $"""
-                INSERT INTO mirror_promotions (topic_id, partition, "offset", source_epoch, source_offset)
-                VALUES (@topic, @partition, @end, coalesce((SELECT max(epoch) FROM mirror_epochs WHERE {OnePartition} AND from_offset < @end), -1), @seen)
-                ON CONFLICT (topic_id, partition) DO NOTHING
-                """,
-                topic, partition, ("@end", change.EndOffset), ("@seen", change.SourceOffset));
+                $"""UPDATE group_offsets SET "offset" = @end, leader_epoch = -1 WHERE {OnePartition} AND "offset" > @end""",
+                topic, partition, ("@end", change.EndOffset));
         }
         return gate;
     }

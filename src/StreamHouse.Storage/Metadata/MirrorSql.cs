@@ -45,6 +45,7 @@ internal static class MirrorSql
     {
         ClusterVersion.Raise(session);
         bool isReset = replaced is { } former && IsCopying(session, former);
+        long formerPartitions = session.Scalar("SELECT partitions FROM topics WHERE id = @id", ("@id", replaced?.Value ?? Guid.Empty)) ?? 0;
         if (replaced is { } present)
         {
             // Otherwise it could have acknowledged records that its branch lacks.
@@ -66,11 +67,31 @@ internal static class MirrorSql
             [.. kept.Where(k => k.Partition < topic.Partitions)], ["@id", "@replaced", "@partition", "@min", "@max"],
             (k, values) => (values[0], values[1], values[2], values[3], values[4]) = (topic.Id.Value, replaced?.Value, k.Partition, k.Min, k.Max));
 
+        // The source may have got partitions that the replaced topic never had.
+        StartLocalGroups(
+            session, topic.Id, kept.Where(k => k.Partition >= formerPartitions && k.Partition < topic.Partitions).Select(k => (k.Partition, k.Min)));
+
         // Only a higher epoch tells clients that the offsets of this name have changed their meaning.
         session.Execute(
             "UPDATE partition_leases SET epoch = epoch + (SELECT count(*) * 2 FROM topics WHERE id = @replaced) WHERE topic_id = @id",
             ("@replaced", replaced?.Value ?? Guid.Empty), ("@id", topic.Id.Value));
         return true;
+    }
+
+    /// <summary>Gives an offset in a mirror's new partitions to each group that gets none from the source. Otherwise it could skip to their ends.</summary>
+    public static void StartLocalGroups(SqlSession session, TopicId topic, IEnumerable<(int Partition, long Offset)> starts)
+    {
+        List<(string Group, int Mark)> groups = session.Query(
+            $"SELECT group_id, min(copied) FROM group_offsets WHERE topic_id = @id GROUP BY group_id HAVING min(copied) <> {Copied}",
+            static row => (row.Text(0), row.Int(1)), ("@id", topic.Value));
+        session.ExecuteMany(
+            $"""
+            INSERT INTO group_offsets (group_id, topic_id, partition, "offset", leader_epoch, committed_at, copied)
+            VALUES (@group, @id, @partition, @offset, -1, {session.Dialect.Now}, @mark) ON CONFLICT (group_id, topic_id, partition) DO NOTHING
+            """,
+            [.. groups.OrderBy(g => g.Group, StringComparer.Ordinal).SelectMany(_ => starts.Order(), (g, s) => (g.Group, g.Mark, s.Partition, s.Offset))],
+            ["@group", "@id", "@partition", "@offset", "@mark"],
+            (o, values) => (values[0], values[1], values[2], values[3], values[4]) = (o.Group, topic.Value, o.Partition, o.Offset, o.Mark));
     }
 
     public static bool TurnInto(SqlSession session, StoredMirror mirror, Dictionary<int, long> finalOffsets, long producerIdBase)

@@ -195,9 +195,13 @@ internal static class SplitSql
     // Without an offset, a group that resets to the end would skip the records that a child gets before it is assigned.
     private static void AddOffsets(SqlSession session, TopicId topic, int[] children, IReadOnlyList<string> readers)
     {
-        List<string> groups = session.Query(
-            $"SELECT DISTINCT group_id FROM group_offsets WHERE topic_id = @id{(MirrorSql.IsCopying(session, topic) ? " AND copied = 0" : "")}",
-            static row => row.Text(0), ("@id", topic.Value));
+        if (MirrorSql.IsCopying(session, topic))
+        {
+            MirrorSql.StartLocalGroups(session, topic, children.Select(child => (child, 0L)));
+            return;
+        }
+        List<string> groups =
+            session.Query("SELECT DISTINCT group_id FROM group_offsets WHERE topic_id = @id", static row => row.Text(0), ("@id", topic.Value));
         session.ExecuteMany(
             $"""
             INSERT INTO group_offsets (group_id, topic_id, partition, "offset", leader_epoch, committed_at)

@@ -108,6 +108,25 @@ public sealed class CopiedGroupTests : MirrorRig
         Task<MirrorRestart> ResetAsync() => Mirrors.ResetAsync("t", _ => Task.CompletedTask, Ct);
     }
 
+    [Fact]
+    public async Task Reset_starts_a_local_group_in_new_partitions_and_a_forced_promotion_lowers_its_offsets_to_the_copy()
+    {
+        await CreateAsync();
+        await CommitAsync("local", 8);
+        await Mirrors.PauseAsync("t", Ct);
+        Source.Partitions = 2;
+        Source.Show(0, 10);
+
+        await Mirrors.ResetAsync("t", _ => Task.CompletedTask, Ct);
+        (await OffsetsAsync()).ShouldBe([8, 0]);
+
+        await PromoteAsync(Promotion.Forced);
+        (await OffsetsAsync()).ShouldBe([0, 0]);
+
+        async Task<IEnumerable<long>> OffsetsAsync() => (await Rig.Store.FetchOffsetsAsync("local", Ct))
+            .Where(o => o.Partition.Topic == Topic.Id).OrderBy(o => o.Partition.Partition).Select(o => o.Offset);
+    }
+
     [Theory]
     [InlineData(0, 2, false, 2)]
     [InlineData(0, 1, true, 1)]

@@ -104,6 +104,28 @@ public sealed class WaitingChildTests : SplitRig
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Child_without_an_offset_starts_at_its_beginning_after_a_change_of_the_coordinator(bool wasAssigned)
+    {
+        await SplitTwiceAsync();
+        await StepAsync(isClassic: false);
+        await AppendAsync(1, KeyOf(1, 4));
+        await (wasAssigned ? CommitAndWaitAsync() : Task.CompletedTask);
+        await RestartAsync(Quick);
+
+        await CommitAndWaitAsync();
+
+        JoinedEnd.In((await Broker.Groups.FetchOffsetsAsync("g", [new(Topic.Id, 1)], Ct)).Single()).ShouldBe(0);
+
+        async Task CommitAndWaitAsync()
+        {
+            await CommitAsync(_me, (0, 3));
+            await UntilAssignedAsync(isClassic: false, 0, 1, 2);
+        }
+    }
+
+    [Theory]
     [InlineData(true, true)]
     [InlineData(false, true)]
     [InlineData(false, false)]
