@@ -78,7 +78,7 @@ internal static class MirrorSql
         return true;
     }
 
-    /// <summary>Gives an offset in a mirror's new partitions to each group that gets none from the source. Otherwise it could skip to their ends.</summary>
+    /// <summary>Gives an offset in a mirror's new partitions to each group that gets none from the source. It could skip to their ends.</summary>
     public static void StartLocalGroups(SqlSession session, TopicId topic, IEnumerable<(int Partition, long Offset)> starts)
     {
         List<(string Group, int Mark)> groups = session.Query(
@@ -89,7 +89,8 @@ internal static class MirrorSql
             INSERT INTO group_offsets (group_id, topic_id, partition, "offset", leader_epoch, committed_at, copied)
             VALUES (@group, @id, @partition, @offset, -1, {session.Dialect.Now}, @mark) ON CONFLICT (group_id, topic_id, partition) DO NOTHING
             """,
-            [.. groups.OrderBy(g => g.Group, StringComparer.Ordinal).SelectMany(_ => starts.Order(), (g, s) => (g.Group, g.Mark, s.Partition, s.Offset))],
+            [.. groups.OrderBy(g => g.Group, StringComparer.Ordinal)
+                .SelectMany(_ => starts.Order(), (g, s) => (g.Group, g.Mark, s.Partition, s.Offset))],
             ["@group", "@id", "@partition", "@offset", "@mark"],
             (o, values) => (values[0], values[1], values[2], values[3], values[4]) = (o.Group, topic.Value, o.Partition, o.Offset, o.Mark));
     }
