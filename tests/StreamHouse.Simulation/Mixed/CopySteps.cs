@@ -14,7 +14,11 @@ internal sealed class CopySteps(Stage stage, MirrorSteps mirrors, Counters count
     /// <summary>Whether a copy exists, and its machine still has the same role.</summary>
     public bool MayPutBack => _copy?.Fits() == true;
 
-    public Task CopyAsync(Site site) => site.IsSingle ? CopySingleAsync(site) : CopyNodeAsync(site);
+    /// <summary>Clusters are rare, so most runs that have one copy a node.</summary>
+    public Task CopyAsync(Site site) =>
+        stage.Sites.Find(other => other.Cluster is not null) is { } cluster && (!site.IsSingle || stage.Random.Chance(0.5))
+            ? CopyNodeAsync(cluster)
+            : CopySingleAsync(site);
 
     public Task PutBackAsync()
     {
@@ -54,7 +58,9 @@ internal sealed class CopySteps(Stage stage, MirrorSteps mirrors, Counters count
                 await stage.AuditAsync("After the folder was put back", missing => missing.Where(record => record.Number >= records));
                 await stage.FillOffsetsAsync(site);
                 stage.StartApplications();
-                await stage.Writer.HurryAsync(stage.Random.Next(2) * Math.Min(24, 2 * (stage.Ledger.Records.Count - records)));
+
+                // The new log passes the end of the lost one, so that only its records tell them apart.
+                await stage.Writer.HurryAsync(stage.Random.Chance(0.5) || isCut ? Math.Min(30, 2 * (stage.Ledger.Records.Count - records)) : 0);
             }
             await counters.WorkAsync(site);
             stage.Regions.Reconnect();
@@ -87,7 +93,7 @@ internal sealed class CopySteps(Stage stage, MirrorSteps mirrors, Counters count
         async Task PutBackAsync()
         {
             SimNode[] others = [.. site.Nodes.Where(other => other != node)];
-            bool isOutvoted = site == stage.Home && stage.Random.Chance(0.3);
+            bool isOutvoted = site == stage.Home && stage.Random.Chance(0.5);
             await NodeSteps.AwaitPermissionAsync(site, isOutvoted ? others[0] : node);
             if (isOutvoted)
             {
@@ -113,23 +119,23 @@ internal sealed class CopySteps(Stage stage, MirrorSteps mirrors, Counters count
     // Two nodes that lack the last records may have formed a majority. That must be plain to see when the third is back.
     private async Task ReturnWitnessAsync(Site site, SimNode stale, SimNode witness)
     {
-        int refusals = site.Refusals;
-        site.OnCopies.UnionWith([stale, witness]);
+        site.MayDisagree = true;
         site.Held.Remove(stale);
-        await stage.WaitAsync(6);
+        await stage.WaitAsync(5);
         site.Held.Remove(witness);
-        for (int look = 0; look < 4 || await FindAlarmAsync(site) is not null; look++)
+        await stage.WaitAsync(4);
+        for (int look = 0; (site.Alarm ?? await FindAlarmAsync(site)) is { } alarm; look++)
         {
-            await stage.WaitAsync(1);
-            if (look == 15)
+            if (look == 15 || site.Alarm is not null)
             {
-                stage.Story.Note($"sees that {site.Name} is damaged");
+                stage.Story.Note($"sees that {site.Name} is damaged. {alarm}");
                 stage.IsDamaged = true;
                 return;
             }
+            await stage.WaitAsync(1);
         }
-        await stage.AuditAsync("After a node was rolled back", missing => site.Refusals > refusals ? missing : []);
-        await stage.FillOffsetsAsync(site);
+        site.MayDisagree = false;
+        await stage.AuditAsync("After a node was rolled back");
         stage.StartApplications();
     }
 

@@ -26,7 +26,8 @@ internal sealed class Counters(Stage stage)
             .With(TopicConfig.RegionsName, string.Join(',', stage.Sites.Select(site => site.Name)));
         foreach (Site site in stage.Sites)
         {
-            await site.OrderAsync(b => b.Topics.Find(Topic) is null ? b.TopicAdmin.CreateAsync(Topic, 1, site.Durability, config, default) : Task.CompletedTask);
+            await site.OrderAsync(
+                b => b.Topics.Find(Topic) is null ? b.TopicAdmin.CreateAsync(Topic, 1, site.Durability, config, default) : Task.CompletedTask);
         }
         _exists = true;
     }
@@ -70,8 +71,8 @@ internal sealed class Counters(Stage stage)
 
     private static long DigitOf(long sum, int increment) => (sum >> (2 * increment)) & 3;
 
-    private static async Task<long> ReadAsync(Site site) =>
-        long.Parse((await new RegionClient(site.Region).ReadAsync(Partition)).Records.Values.LastOrDefault()?.Value ?? "0", CultureInfo.InvariantCulture);
+    private static async Task<long> ReadAsync(Site site) => long.Parse(
+        (await new RegionClient(site.Region).ReadAsync(Partition)).Records.Values.LastOrDefault()?.Value ?? "0", CultureInfo.InvariantCulture);
 
     private bool IsRight(int increment, long times) => increment < Count ? times == 1 || (times == 0 && _excused.Contains(increment)) : times == 0;
 }

@@ -2,7 +2,6 @@ using Microsoft.Data.Sqlite;
 using StreamHouse.Raft.Hosting.Logs;
 using StreamHouse.Simulation.Clusters.Machines;
 using StreamHouse.Simulation.World;
-using StreamHouse.Simulation.World.Disk;
 using StreamHouse.Simulation.World.Metadata;
 using StreamHouse.Simulation.World.Nodes;
 using StreamHouse.Simulation.World.Objects;

@@ -99,7 +99,8 @@ internal sealed class GroupReader(SimKernel kernel, Ledger ledger, string group)
     private async Task ReadAsync(Site site, TopicPartition partition)
     {
         int number = partition.Partition;
-        (long from, long? committed) = _positions[number] = _positions.TryGetValue(number, out var known) ? known : await FindStartAsync(site, partition);
+        (long from, long? committed) = _positions[number] =
+            _positions.TryGetValue(number, out var known) ? known : await FindStartAsync(site, partition);
         Fetched fetched = await site.TryAsync(
             async broker =>
             {
@@ -125,7 +126,7 @@ internal sealed class GroupReader(SimKernel kernel, Ledger ledger, string group)
     private async Task<(long Next, long? Committed)> FindStartAsync(Site site, TopicPartition partition)
     {
         IReadOnlyList<GroupOffset> stored = await site.TryAsync(broker => broker.Groups.FetchOffsetsAsync(group, [partition], default), group);
-        Kernel.Trace.Add(group, $"finds [{string.Join(' ', stored.Select(o => $"{o.Offset} {o.Metadata}"))}] for {partition.Partition} in {site.Name}");
+        Kernel.Trace.Add(group, $"finds [{string.Join(' ', stored.Select(o => $"{o.Offset} {o.Metadata}"))}] for {partition.Partition}");
         return stored is [{ Offset: >= 0 } commit] ? (commit.Offset, commit.Offset) : (
             JoinedEnd.In(stored.Count > 0 ? stored[0] : null) ?? (await site.TryAsync(
                 broker => broker.Partitions.FindOffsetAsync(partition, OffsetQuery.Latest, 0, ReadConsistency.Strong, default),

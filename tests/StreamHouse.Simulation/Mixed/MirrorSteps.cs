@@ -5,7 +5,7 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Simulation.Mixed;
 
 /// <summary>What the operator does with the topic's mirror. See docs/operate/lose-a-region.md.</summary>
-internal sealed class MirrorSteps(Stage stage)
+internal sealed class MirrorSteps(Stage stage, NodeSteps nodes)
 {
     private static readonly Func<TopicDescription, Task> Nothing = static _ => Task.CompletedTask;
 
@@ -35,8 +35,8 @@ internal sealed class MirrorSteps(Stage stage)
     /// <summary>Pauses the mirror. The next look at it resumes it.</summary>
     public async Task PauseAsync()
     {
-        await Away.OrderAsync(broker => broker.Mirrors.PauseAsync(Stage.Topic, default));
         stage.Story.Note($"pauses the mirror in {Away.Name}");
+        await TryAsync(() => Away.OrderAsync(broker => broker.Mirrors.PauseAsync(Stage.Topic, default)));
     }
 
     /// <summary>Does what the mirror's state advises, until it says that it has everything. Then it must equal its source.</summary>
@@ -46,7 +46,9 @@ internal sealed class MirrorSteps(Stage stage)
         List<Found> source = await stage.ReadAsync(Home);
         await Away.UntilAsync(async () =>
         {
+            // A server whose clock is ahead takes the reports of the others for old.
             MirrorStatus status = await StatusAsync();
+            await (status.Problem?.Contains("does not report", StringComparison.Ordinal) == true ? nodes.CorrectClocksAsync() : Task.CompletedTask);
             if (!await TendAsync(status) || status.State != MirrorState.Copying || status.LagOffsets > 0)
             {
                 return $"The mirror is {status.State}, and lags by {status.LagOffsets}. {status.Problem}";
@@ -64,19 +66,20 @@ internal sealed class MirrorSteps(Stage stage)
     /// <summary>The producer goes on until the seal refuses it. A promotion that takes long is cancelled.</summary>
     public async Task PromoteAsync()
     {
+        await stage.AwaitOffsetsAsync();
         await stage.StopReadersAsync(Home);
         await TendAsync(await StatusAsync());
         stage.Story.Note($"asks for the promotion in {Away.Name}");
         MirrorStatus status = await AskAsync(Promotion.Planned);
-        for (int looks = stage.Random.Chance(0.1) ? 1 : 32; status.State == MirrorState.Promoting; status = await StatusAsync())
+        for (int looks = stage.Random.Chance(0.1) ? 1 : 24; looks > 0 && status.State == MirrorState.Promoting; looks--)
         {
             await stage.WaitAsync(0.25);
-            if (--looks == 0)
-            {
-                stage.Story.Note($"cancels the promotion. {status.Problem}");
-                await AskAsync(Promotion.Cancel);
-            }
-            Require(looks > -400, $"The promotion neither ends nor is cancelled. {status.Problem}");
+            status = await StatusAsync();
+        }
+        if (status.State != MirrorState.Promoted)
+        {
+            stage.Story.Note($"cancels the promotion. {status.Problem}");
+            status = await AskAsync(Promotion.Cancel);
         }
         if (status.State == MirrorState.Promoted)
         {
@@ -87,7 +90,8 @@ internal sealed class MirrorSteps(Stage stage)
         }
         else
         {
-            await Home.UntilAsync(async () => (await Home.DescribeAsync(Stage.Topic)).Config.IsSealed ? "The cancelled promotion has left its seal." : null);
+            await Home.UntilAsync(
+                async () => (await Home.DescribeAsync(Stage.Topic)).Config.IsSealed ? "The cancelled promotion has left its seal." : null);
         }
         stage.StartApplications();
     }
@@ -104,8 +108,10 @@ internal sealed class MirrorSteps(Stage stage)
         await stage.StopApplicationsAsync(Away);
         bool namesSchemas = (await StatusAsync()).Problem?.Contains("Schemas are missing", StringComparison.Ordinal) == true;
         MirrorStatus status = await AskAsync(Promotion.Forced);
-        await Away.UntilAsync(async () => (status = await StatusAsync()).State == MirrorState.Promoted ? null : $"The promotion waits. {status.Problem}");
-        stage.Story.Note(Feature.Force, $"has promoted the mirror in {Away.Name} by force, at {string.Join(' ', status.Partitions.Select(p => p.Offset))}");
+        await Away.UntilAsync(
+            async () => (status = await StatusAsync()).State == MirrorState.Promoted ? null : $"The promotion waits. {status.Problem}");
+        stage.Story.Note(
+            Feature.Force, $"has promoted the mirror in {Away.Name} by force, at {string.Join(' ', status.Partitions.Select(p => p.Offset))}");
         bool isBlind = stage.HasNewHistory;
         Swap();
 
@@ -128,7 +134,8 @@ internal sealed class MirrorSteps(Stage stage)
             stage.Story.Note(Feature.FailBack, $"fails back in {Away.Name}, with {result.StrayOffsets} stray offsets");
             Follows = true;
             HashSet<Written> kept = [.. (await stage.ReadAsync(Home)).Select(found => found.Record)];
-            foreach (TopicDescription branch in (await Away.OrderAsync(b => Task.FromResult(b.Topics.List()))).Where(t => t.Name.Contains(".diverged")))
+            IReadOnlyList<TopicDescription> topics = await Away.OrderAsync(broker => Task.FromResult(broker.Topics.List()));
+            foreach (TopicDescription branch in topics.Where(topic => topic.Name.StartsWith($"{Stage.Topic}.diverged", StringComparison.Ordinal)))
             {
                 kept.UnionWith((await stage.ReadAsync(Away, branch.Name)).Select(found => found.Record));
             }
@@ -173,18 +180,24 @@ internal sealed class MirrorSteps(Stage stage)
 
     private void Swap() => (stage.Home, Follows, stage.HasNewHistory, stage.Era) = (Away, false, false, stage.Era + 1);
 
-    private async Task<MirrorStatus> StatusAsync() => (await Away.OrderAsync(broker => broker.Mirrors.DescribeAsync(Stage.Topic, default))).Mirrors[0];
+    private async Task<MirrorStatus> StatusAsync() =>
+        (await Away.OrderAsync(broker => broker.Mirrors.DescribeAsync(Stage.Topic, default))).Mirrors[0];
 
     private async Task<MirrorStatus> AskAsync(Promotion promotion)
     {
+        await TryAsync(() => Away.OrderAsync(broker => broker.Mirrors.PromoteAsync(Stage.Topic, promotion, default)));
+        return await StatusAsync();
+    }
+
+    private async Task TryAsync(Func<Task> order)
+    {
         try
         {
-            return await Away.OrderAsync(broker => broker.Mirrors.PromoteAsync(Stage.Topic, promotion, default));
+            await order();
         }
         catch (BrokerException e) when (e.Code == BrokerErrorCode.InvalidRequest)
         {
             stage.Story.Note($"is refused: {e.Message}");
-            return await StatusAsync();
         }
     }
 
@@ -196,9 +209,9 @@ internal sealed class MirrorSteps(Stage stage)
             return true;
         }
         stage.Story.Note($"finds the mirror in {Away.Name} {status.State}, and {(status.State == MirrorState.Paused ? "resumes" : "resets")} it");
-        await (status.State == MirrorState.Paused
+        await TryAsync(() => status.State == MirrorState.Paused
             ? Away.OrderAsync(broker => broker.Mirrors.ResumeAsync(Stage.Topic, default))
-            : (Task)RestartAsync(() => Away.OrderAsync(broker => broker.Mirrors.ResetAsync(Stage.Topic, Nothing, default))));
+            : RestartAsync(() => Away.OrderAsync(broker => broker.Mirrors.ResetAsync(Stage.Topic, Nothing, default))));
         return false;
     }
 

@@ -6,27 +6,33 @@ using StreamHouse.Simulation.Scenarios;
 namespace StreamHouse.Simulation.Mixed;
 
 /// <summary>Switches on a random subset of the features, and lets an <see cref="Operator"/> use them.</summary>
-internal sealed class MixedScenario : Scenario
+/// <param name="name">Its name.</param>
+/// <param name="only">The features of every run. By default the seed chooses.</param>
+internal sealed class MixedScenario(string name = "mixed", Feature[]? only = null) : Scenario
 {
     private static readonly string[] Names = ["east", "west"];
 
-    public override string Name => "mixed";
+    /// <summary>Few seeds of <c>mixed</c> have a cluster, so a mutation of its wipes needs this one.</summary>
+    public static Scenario Wipes { get; } = new MixedScenario("mixed wipes", [Feature.Wipe, Feature.Restore, Feature.Undelete, Feature.Split]);
+
+    public override string Name => name;
 
     public override async Task RunAsync(SimRun run)
     {
-        HashSet<Feature> features = Choose(run.Random);
+        HashSet<Feature> features = only?.ToHashSet() ?? Choose(run.Random);
         int count = features.Overlaps([Feature.Mirror, Feature.Counter]) ? 2 : 1, special = run.Random.Next(count);
         using SimRegions regions = await SimRegions.StartAsync(run, [], hasCheckpoints: true);
-        foreach ((int index, string name) in Names.Take(count).Index())
+        foreach ((int index, string region) in Names.Take(count).Index())
         {
             Durability durability = index != special ? run.Random.Chance(0.1) ? Durability.Object : Durability.Local
                 : features.Contains(Feature.Grow) ? Durability.Local
                 : features.Overlaps([Feature.Wipe, Feature.Replace]) ? Durability.Quorum
                 : run.Random.Next(100) switch { < 84 => Durability.Local, < 96 => Durability.Object, _ => Durability.Quorum };
-            regions.Regions.Add(new SimRegion(regions, name, await run.World.AddRegionAsync(name), durability));
+            regions.Regions.Add(new SimRegion(regions, region, await run.World.AddRegionAsync(region), durability));
         }
         using Stage stage = new(run, regions, features);
-        stage.Story.Note($"has {string.Join(" and ", regions.Regions.Select(r => $"{r.Name} ({r.Durability})"))}, and plans {string.Join(' ', features.Order())}");
+        stage.Story.Note(
+            $"has {string.Join(" and ", regions.Regions.Select(r => $"{r.Name} ({r.Durability})"))}, and plans {string.Join(' ', features.Order())}");
         stage.Sites.ForEach(site => site.Start());
         using Operator person = new(stage);
         await person.RunAsync(features);

@@ -32,7 +32,7 @@ internal sealed class NodeSteps(Stage stage)
     /// <summary>Replaces one to three disks, each as soon as the cluster allows it.</summary>
     public async Task WipeAsync(Site site)
     {
-        for (int next = Random.Next(3), left = Random.Between(1, 3); left > 0; left--)
+        for (int next = Random.Next(3), left = Math.Min(3, Random.Between(1, 6)); left > 0; left--)
         {
             SimNode node = site.Nodes[next++ % site.Nodes.Count];
             await AwaitPermissionAsync(site, node);
@@ -47,7 +47,8 @@ internal sealed class NodeSteps(Stage stage)
         foreach (SimNode node in (SimNode[])[old, successor])
         {
             await site.UntilAsync(async () =>
-                (await ListAsync(site)).Any(n => n.Name == node.Name && n is { IsLive: true, State: NodeState.Member }) ? null : $"{node.Name} is not listed.");
+                (await ListAsync(site)).Any(n => n.Name == node.Name && n is { IsLive: true, State: NodeState.Member })
+                    ? null : $"{node.Name} is not listed.");
         }
         await site.OrderAsync(async broker =>
         {
@@ -57,7 +58,8 @@ internal sealed class NodeSteps(Stage stage)
         });
         stage.Story.Note($"asks {old.Name} to leave for {successor.Name}");
         await site.UntilAsync(async () =>
-            (await ListAsync(site)).FirstOrDefault(n => n.Name == old.Name && n.State != NodeState.Left) is { } leaving ? $"{old.Name} stays. {leaving.Progress}" : null);
+            (await ListAsync(site)).FirstOrDefault(n => n.Name == old.Name && n.State != NodeState.Left) is { } leaving
+                ? $"{old.Name} stays. {leaving.Progress}" : null);
         site.Held.Add(old);
         site.MachineOf(old)!.Kill();
         site.World.Retire(old);
@@ -94,7 +96,8 @@ internal sealed class NodeSteps(Stage stage)
     public async Task SetClockAsync(Site site)
     {
         SimNode node = Random.Pick(site.Nodes);
-        TimeSpan skew = site.Skews[node] = node.Process.Clock.Skew = TimeSpan.FromHours(Random.Pick([30 * 24, 30 * 24, -30 * 24, 2, -2]));
+        TimeSpan skew = TimeSpan.FromHours(Random.Pick([30 * 24, 30 * 24, -30 * 24, 2, -2]));
+        site.SetClock(node, skew);
         stage.Story.Note(Feature.WrongClock, $"sets the clock of {node.Name} wrong by {skew}");
         for (int restarts = Random.Next(3); restarts > 0; restarts--)
         {
@@ -108,8 +111,8 @@ internal sealed class NodeSteps(Stage stage)
         foreach (Site site in stage.Sites.Where(site => site.Skews.Values.Any(skew => skew != TimeSpan.Zero)))
         {
             stage.Story.Note($"corrects the clocks of {site.Name}");
+            site.Nodes.ToList().ForEach(node => site.SetClock(node, TimeSpan.Zero));
             site.Skews.Clear();
-            site.Nodes.ToList().ForEach(node => node.Process.Clock.Skew = TimeSpan.Zero);
         }
         return Task.CompletedTask;
     }
@@ -146,7 +149,8 @@ internal sealed class NodeSteps(Stage stage)
     private static INodeAdmin AdminOf(LocalBroker broker) => broker.Engine.Core.Ports.Nodes!;
 
     private static async Task<IReadOnlyList<NodeReport>> ListAsync(Site site) => (await site.OrderAsync(async broker =>
-        await AdminOf(broker).ListAsync(default) is { Leader: not null } report ? report : throw new BrokerException(BrokerErrorCode.TimedOut, "No leader."))).Nodes;
+        await AdminOf(broker).ListAsync(default) is { Leader: not null } report ? report
+            : throw new BrokerException(BrokerErrorCode.TimedOut, "No leader."))).Nodes;
 
     private async Task RestartAsync(Site site, SimNode node)
     {

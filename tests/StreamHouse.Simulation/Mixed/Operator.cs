@@ -14,7 +14,8 @@ internal sealed class Operator : IDisposable
 
     public Operator(Stage stage)
     {
-        (_stage, _nodes, _topic, _mirrors, _counters) = (stage, new(stage), new(stage), new(stage), new(stage));
+        (_stage, _nodes, _topic, _counters) = (stage, new(stage), new(stage), new(stage));
+        _mirrors = new(stage, _nodes);
         _copies = new(stage, _mirrors, _counters);
     }
 
@@ -48,7 +49,8 @@ internal sealed class Operator : IDisposable
         Feature.Grow => [On(site => site.IsSingle, _nodes.GrowAsync)],
         Feature.Restore => [new(_topic.MakeCheckpointAsync), new(_topic.RestoreAsync, () => _topic.MayRestore)],
         Feature.Undelete => [new(_topic.UndeleteAsync)],
-        Feature.PutBack => [On(site => site.IsSingle || site.Cluster is not null, _copies.CopyAsync), new(_copies.PutBackAsync, () => _copies.MayPutBack)],
+        Feature.PutBack =>
+            [On(site => site.IsSingle || site.Cluster is not null, _copies.CopyAsync), new(_copies.PutBackAsync, () => _copies.MayPutBack)],
         Feature.Trim => Repeat(() => new(_topic.TrimAsync)),
         Feature.Split => Repeat(() => new(_topic.SplitAsync)),
         Feature.LateGroup => [new(_topic.AddLateGroupAsync)],
@@ -68,7 +70,8 @@ internal sealed class Operator : IDisposable
         _ => throw new ArgumentOutOfRangeException(nameof(feature)),
     };
 
-    private Step On(Predicate<Site> fits, Func<Site, Task> take) => new(() => take(Random.Pick(_stage.Sites.FindAll(fits))), () => _stage.Sites.Exists(fits));
+    private Step On(Predicate<Site> fits, Func<Site, Task> take) =>
+        new(() => take(Random.Pick(_stage.Sites.FindAll(fits))), () => _stage.Sites.Exists(fits));
 
     private Step[] Repeat(Func<Step> make) => Random.Chance(0.5) ? [make()] : [make(), make()];
 

@@ -32,12 +32,12 @@ internal sealed class PairTable
         foreach (Feature row in All)
         {
             text.Append(CultureInfo.InvariantCulture, $"{(int)row + 1,2} {row,-10}");
-            text.AppendJoin("", All.Where(c => c <= row).Select(c => CanMeet(c, row) ? Cell(_runs.GetValueOrDefault((c, row))) : Cell("-"))).AppendLine();
+            text.AppendJoin("", All.Where(c => c <= row).Select(c => CanMeet(c, row) ? Cell(_runs.GetValueOrDefault((c, row))) : Cell("-")))
+                .AppendLine();
         }
         (Feature First, Feature Second) rarest = All.SelectMany(_ => All, (first, second) => (first, second))
             .Where(pair => pair.first < pair.second && CanMeet(pair.first, pair.second)).MinBy(_runs.GetValueOrDefault);
-        return text.Append(CultureInfo.InvariantCulture, $"rarest pair: {rarest.First} and {rarest.Second}, in {_runs.GetValueOrDefault(rarest)} runs")
-            .ToString();
+        return $"{text}rarest pair: {rarest.First} and {rarest.Second}, in {_runs.GetValueOrDefault(rarest)} runs";
     }
 
     private static string Cell(object value) => string.Create(CultureInfo.InvariantCulture, $"{value,6}");

@@ -58,8 +58,11 @@ internal sealed class Site(SimRegions all, SimRegion region, IReadOnlySet<Featur
     /// <summary>The nodes that run on a copy of their folder. If one refuses it, the operator empties it.</summary>
     public HashSet<SimNode> OnCopies { get; } = [];
 
-    /// <summary>How often a node has refused its folder.</summary>
-    public int Refusals { get; private set; }
+    /// <summary>Whether nodes may disagree about the past. A node that then reports a loss stays down.</summary>
+    public bool MayDisagree { get; set; }
+
+    /// <summary>What such a node has said.</summary>
+    public string? Alarm { get; private set; }
 
     private SimKernel Kernel => World.Kernel;
 
@@ -75,7 +78,8 @@ internal sealed class Site(SimRegions all, SimRegion region, IReadOnlySet<Featur
         for (int i = Durability switch { Durability.Local => 1, Durability.Object => 2, _ => 0 }; i > 0; i--)
         {
             SimNode node = World.AddNode(Options, IsSingle ? null : MembershipOf);
-            node.AddPorts = ports => AddPorts(node, ports) with { Exports = new TableExports(World.Database.Executor.ReadAsync, key: null, ports.Clock) };
+            node.AddPorts =
+                ports => AddPorts(node, ports) with { Exports = new TableExports(World.Database.Executor.ReadAsync, key: null, ports.Clock) };
         }
         Kernel.World.Start(SuperviseAsync);
     }
@@ -96,7 +100,7 @@ internal sealed class Site(SimRegions all, SimRegion region, IReadOnlySet<Featur
         SimNode node = machine.Engine = World.AddNode(Options, MembershipOf);
 
         // A slow repair leaves time to wipe the next disk too early. A leave or a growth would only take long.
-        int repairRate = features.Overlaps([Feature.Replace, Feature.Grow]) ? 64 << 20 : 32 << 10;
+        int repairRate = features.Overlaps([Feature.Replace, Feature.Grow]) ? 64 << 20 : 8 << 10;
         machine.Options = machine.Options with
         {
             Name = node.Name, Tick = TimeSpan.FromMilliseconds(100), RepairBytesPerSecond = repairRate,
@@ -113,6 +117,16 @@ internal sealed class Site(SimRegions all, SimRegion region, IReadOnlySet<Featur
     }
 
     public SimMachine? MachineOf(SimNode node) => Cluster?.Machines.FirstOrDefault(machine => machine.Engine == node);
+
+    /// <summary>A node of a cluster restarts if its clock goes back. As the leader, it would keep the session of a dead node for that long.</summary>
+    public void SetClock(SimNode node, TimeSpan skew)
+    {
+        if (Cluster is not null && skew < Skews.GetValueOrDefault(node))
+        {
+            node.Kill();
+        }
+        Skews[node] = node.Process.Clock.Skew = skew;
+    }
 
     /// <summary>Stops a server cleanly, and keeps it down.</summary>
     public Task HoldAsync(SimNode node)
@@ -223,9 +237,14 @@ internal sealed class Site(SimRegions all, SimRegion region, IReadOnlySet<Featur
     private void Restart(SimNode node, SimMachine? machine)
     {
         Exception? cause = machine?.Failure ?? node.Refusal;
+        if (MayDisagree && cause is NodeRefusedException && cause.Message.Contains("Acknowledged records may exist only", StringComparison.Ordinal))
+        {
+            Alarm = $"{node.Name} ends: {cause.Message}";
+            Held.Add(node);
+            return;
+        }
         if (cause is NodeRefusedException { Reason: NodeRefusal.Folder } && OnCopies.Remove(node))
         {
-            Refusals++;
             machine!.Wipe();
         }
         else if (cause is not null && !(machine?.Failure is null && (cause is IOException || ClientLink.IsFailure(cause))))

@@ -107,11 +107,13 @@ internal sealed class Stage : IDisposable
         }
     }
 
-    public static async Task<List<TopicPartition>> ListWithoutOffsetAsync(Site site, string group)
+    /// <summary>Waits until the home's groups have offsets in all partitions. Only offsets outlast a promotion or an undelete.</summary>
+    public async Task AwaitOffsetsAsync()
     {
-        TopicDescription topic = await site.DescribeAsync(Topic);
-        IReadOnlyList<GroupOffset> offsets = await site.AskAsync(broker => broker.Groups.FetchOffsetsAsync(group, null, default), group);
-        return [.. Enumerable.Range(0, topic.Partitions).Select(p => new TopicPartition(topic.Id, p)).Except(offsets.Select(o => o.Partition))];
+        foreach (string group in ReadersIn(Home).Select(reader => reader.Group))
+        {
+            await Home.UntilAsync(async () => await ListWithoutOffsetAsync(Home, group) is [] ? null : $"The group {group} lacks an offset.");
+        }
     }
 
     /// <summary>Reads a whole topic.</summary>
@@ -146,16 +148,18 @@ internal sealed class Stage : IDisposable
         List<Written> missing = Ledger.FindMissing(Home.Name, log);
         (wasAnnounced?.Invoke(missing) ?? []).ToList().ForEach(record => record.IsExcused = true);
         missing.RemoveAll(record => record.IsExcused);
-        Require(missing.Count == 0, $"{when}, {Home.Name} has lost {missing.Count} acknowledged records in silence, such as {missing.FirstOrDefault()}.");
+        Require(
+            missing.Count == 0, $"{when}, {Home.Name} has lost {missing.Count} acknowledged records in silence, such as {missing.FirstOrDefault()}.");
         (Written Record, string? Field) misread = (await ListMisreadAsync(log)).Find(m => m.Record.IsOwed && !m.Record.MayBeMisread);
-        Require(misread.Record is null, $"{when}, {Home.Name} reads {misread.Record} with {misread.Field ?? "no schema"}, not {misread.Record?.Schema?.Field}.");
+        Require(
+            misread.Record is null, $"{when}, {Home.Name} reads {misread.Record} with {misread.Field ?? "no schema"}, not {misread.Record?.Schema?.Field}.");
     }
 
     /// <summary>Returns the records whose schema id is unknown in the home, or stands for a schema with another field.</summary>
     public async Task<List<(Written Record, string? Field)>> ListMisreadAsync(List<Found> log)
     {
         List<(Written, string?)> misread = [];
-        foreach (IGrouping<int, Written> records in log.Select(found => found.Record).Where(r => r.Schema is not null).GroupBy(r => r.Schema!.Value.Id))
+        foreach (IGrouping<int, Written> records in log.Select(f => f.Record).Where(r => r.Schema is not null).GroupBy(r => r.Schema!.Value.Id))
         {
             string? field = await Home.AskAsync(broker => SimRegistry.Of(broker).FindFieldAsync(records.Key));
             misread.AddRange(records.Where(record => record.Schema!.Value.Field != field).Select(record => (record, field)));
@@ -164,4 +168,11 @@ internal sealed class Stage : IDisposable
     }
 
     public void Dispose() => Sites.ForEach(site => site.Dispose());
+
+    private static async Task<List<TopicPartition>> ListWithoutOffsetAsync(Site site, string group)
+    {
+        TopicDescription topic = await site.DescribeAsync(Topic);
+        IReadOnlyList<GroupOffset> offsets = await site.AskAsync(broker => broker.Groups.FetchOffsetsAsync(group, null, default), group);
+        return [.. Enumerable.Range(0, topic.Partitions).Select(p => new TopicPartition(topic.Id, p)).Except(offsets.Select(o => o.Partition))];
+    }
 }

@@ -55,6 +55,7 @@ internal sealed class TopicSteps(Stage stage)
 
     public async Task UndeleteAsync()
     {
+        await stage.AwaitOffsetsAsync();
         await stage.StopApplicationsAsync(Home);
 
         // The deletion loses the tail if its last upload is slow. The guide advises a checkpoint before a risky step.
@@ -63,7 +64,8 @@ internal sealed class TopicSteps(Stage stage)
         await Home.OrderAsync(broker => broker.Topics.Find(deleted) is null ? Task.CompletedTask : broker.TopicAdmin.DeleteAsync(deleted, default));
         await stage.WaitAsync(stage.Random.NextDouble());
         BranchRequest request = new(BranchKind.Undelete, Stage.Topic, Stage.Topic);
-        await Home.OrderAsync(broker => broker.Topics.Find(Stage.Topic) is null ? broker.Recovery!.BranchAsync(request, default) : Task.CompletedTask);
+        await Home.OrderAsync(
+            broker => broker.Topics.Find(Stage.Topic) is null ? broker.Recovery!.BranchAsync(request, default) : Task.CompletedTask);
         stage.Story.Note(Feature.Undelete, $"deletes and undeletes the topic in {Home.Name}");
         await ContinueAsync("After the undelete", wasAnnounced: null);
         stage.StartApplications();
@@ -112,6 +114,7 @@ internal sealed class TopicSteps(Stage stage)
         reader.Start(Home);
         await Home.UntilAsync(() => Task.FromResult(reader.First is null ? "The new group gets no partition." : null));
         stage.Story.Note(Feature.LateGroup, $"has started a new group in {Home.Name}, before record {reader.First}");
+        await stage.Writer.HurryAsync(stage.Random.Next(5));
     }
 
     /// <summary>Registers a new schema. In the home, the producer uses it from now on.</summary>
@@ -131,7 +134,8 @@ internal sealed class TopicSteps(Stage stage)
         if (await Home.DescribeAsync(Stage.Topic) is { Config.IsCleanupPaused: true } topic && stage.Random.Chance(0.6))
         {
             stage.Story.Note("lowers the retention while the cleanup is paused");
-            await Home.OrderAsync(broker => broker.TopicAdmin.ChangeConfigAsync(topic.Id, [new("retention.ms", TopicConfigOperation.Set, "1000")], default));
+            await Home.OrderAsync(
+                broker => broker.TopicAdmin.ChangeConfigAsync(topic.Id, [new("retention.ms", TopicConfigOperation.Set, "1000")], default));
         }
     }
 }

@@ -52,7 +52,8 @@ internal sealed class Writer(SimKernel kernel, Ledger ledger) : Application(kern
         int partition = KeyPartitioner.PartitionOf(key, topic.Partitions);
         using RecordBatchBuilder builder = new();
         builder.Add(Kernel.World.Clock.GetUtcNow().ToUnixTimeMilliseconds(), key, record.Value);
-        byte[] batch = builder.Build(new() { ProducerId = _id.Value, ProducerEpoch = 0, BaseSequence = _sequences.GetValueOrDefault(partition) }).ToArray();
+        byte[] batch =
+            builder.Build(new() { ProducerId = _id.Value, ProducerEpoch = 0, BaseSequence = _sequences.GetValueOrDefault(partition) }).ToArray();
         try
         {
             record.Place = (partition, await site.AskAsync(

@@ -509,4 +509,25 @@ internal enum EngineBreak
 
     /// <summary>A group must commit beyond the markers at the end of a parent.</summary>
     WaitForMarker,
+
+    /// <summary>A mirror does not compare its last record with the source.</summary>
+    SkipFingerprint,
+
+    /// <summary>A region that has come back from a copy writes under its stored replica id.</summary>
+    TrustCopiedRegion,
+
+    /// <summary>The check of a node does not count the copies of objects.</summary>
+    WipeWithoutCopies,
+
+    /// <summary>A mirror does not take the paused cleanup of its source.</summary>
+    IgnorePausedCleanup,
+
+    /// <summary>A reset or a failback drops the offsets of local groups.</summary>
+    DropOffsetsAtReset,
+
+    /// <summary>A planned promotion does not wait for the schemas.</summary>
+    PromoteWithoutSchemas,
+
+    /// <summary>A new group starts a child where it ends when the group gets it.</summary>
+    ForgetJoinedEnd,
 }

@@ -25,6 +25,9 @@ internal sealed class MirrorRun(SimRun run, SimRegions all)
 
     public SimRegion Mirror => all.Regions.First(region => region != Source);
 
+    /// <summary>Where the last promotion has found each partition.</summary>
+    public IReadOnlyDictionary<NamedPartition, long> PromotedEnds => _promotedEnds;
+
     public async Task CreateTopicsAsync(int deleteRetentionSeconds)
     {
         TopicConfig compacted = EngineOptions.Topic.With("cleanup.policy", "compact").With("delete.retention.ms", $"{deleteRetentionSeconds}000")

@@ -84,7 +84,9 @@ internal sealed class MirrorScenario(MirrorStory? only = null, string name = "mi
             await all.WithFaultsAsync(mirror.PromoteAsync());
             bucket.Faults = new();
         }
-        Require(await mirror.Active.Client.FetchCommitAsync(Moved, History.Output) == 7, "A group that had moved has jumped back.");
+        Require(
+            await mirror.Active.Client.FetchCommitAsync(Moved, History.Output) == Math.Min(7, mirror.PromotedEnds[History.Output]),
+            "A group that had moved has jumped back, or lies beyond the promotion.");
         await mirror.Active.WorkAsync(run.Random.Next(4));
         await all.WithFaultsAsync(mirror.FailBackAsync(former));
         await mirror.WorkAsync(run.Random.Next(4));

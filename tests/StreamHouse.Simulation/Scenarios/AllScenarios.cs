@@ -33,7 +33,7 @@ internal static class AllScenarios
             new RecoveredCluster(), new DisksInTurn(), new NodesFromCopies(), new LoneReplica(), new OneWrongClock(),
             .. NodeIncident.All, .. QuorumIncident.All, QuorumScale.Small, QuorumScale.Large,
             .. RecoveryIncident.All, .. MirrorScenario.Incidents, .. ActiveScenario.Incidents,
-            .. BalanceScenarios.Incidents, .. ColdScenarios.Incidents, .. SplitScenarios.Incidents,
+            .. BalanceScenarios.Incidents, .. ColdScenarios.Incidents, .. SplitScenarios.Incidents, MixedScenario.Wipes,
         ])
         .FirstOrDefault(s => s.Name == name);
 }

@@ -1,0 +1,38 @@
+using StreamHouse.Simulation.Runner;
+
+namespace StreamHouse.Simulation.Mixed;
+
+public sealed class MixedScenarioTests
+{
+    [Fact]
+    [Full]
+    public void Nothing_is_lost_where_features_meet() => SharedRuns.ShouldHoldUpTo("mixed", 20);
+
+    [Fact]
+    public void The_table_counts_the_runs_in_which_both_features_acted()
+    {
+        PairTable table = new();
+        table.Add(new HashSet<Feature> { Feature.Wipe, Feature.Replace, Feature.Split, Feature.Counter });
+        table.Add(new HashSet<Feature> { Feature.Wipe });
+
+        string[][] rows =
+            [.. table.ToString().Split(Environment.NewLine).Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))];
+
+        rows[2].ShouldBe(["1", "Wipe", "2"]);
+        rows[3].ShouldBe(["2", "Replace", "1", "1"]);
+        rows[2 + (int)Feature.Counter][2 + (int)Feature.Split].ShouldBe("-");
+        string.Join(' ', rows[^1]).ShouldBe("rarest pair: Wipe and Grow, in 0 runs");
+    }
+
+    [Fact]
+    public void The_ledger_finds_lost_doubled_and_moved_records()
+    {
+        Ledger ledger = new();
+        Written kept = ledger.Make("a"), lost = ledger.Make("a"), excused = ledger.Make("a"), unanswered = ledger.Make("a");
+        (kept.Place, lost.Place, excused.Place, excused.IsExcused) = ((0, 0), (0, 1), (0, 2), true);
+
+        ledger.FindMissing("east", [new(kept, 0, 0)]).ShouldBe([lost]);
+        Fails(() => ledger.FindMissing("east", [new(unanswered, 0, 3), new(unanswered, 0, 4)]), "a second time");
+        Fails(() => ledger.FindMissing("east", [new(kept, 0, 1)]), "at 0/1");
+    }
+}

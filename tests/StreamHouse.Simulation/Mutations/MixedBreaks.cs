@@ -1,0 +1,33 @@
+using StreamHouse.Simulation.Mutations.Patching;
+using static StreamHouse.Simulation.Mutations.EngineBreak;
+
+namespace StreamHouse.Simulation.Mutations;
+
+/// <summary>The deliberate breaks that show only where features meet.</summary>
+internal static class MixedBreaks
+{
+    public static IReadOnlyList<Patch> Patches { get; } =
+    [
+        new(SkipFingerprint, "HistoryCheck", "found == Likeness.Other", "false"),
+        new(SkipFingerprint, "HistoryCheck", "found is Likeness.Same or Likeness.Removed or Likeness.Shorter", "true"),
+        new(TrustCopiedRegion, "ReplicaIds", "config.Merge != MergeKind.Lww", "false"),
+        new(TrustCopiedRegion, "ReplicaIds", "r.Replica == lost", "false"),
+        new(WipeWithoutCopies, "StopCheck", "CheckCopies(node)", "null"),
+        new(IgnorePausedCleanup, "FollowedSettings", "setting.Name is TopicConfig.PartitionerName or TopicConfig.CleanupPausedName",
+            "setting.Name is TopicConfig.PartitionerName"),
+        new(DropOffsetsAtReset, "MirrorRestarts", "services.IsUpgraded() ? kept : null", "null"),
+        new(PromoteWithoutSchemas, "Promoter", "await schemas.CatchUpAsync(mirror.Link, mirror.Source, mirror.Topic, ct)", "null"),
+        new(ForgetJoinedEnd, "ChildGate", "_joined?.Find(child)", "null"),
+    ];
+
+    public static IReadOnlyList<DeliberateBreak> All { get; } =
+    [
+        DeliberateBreak.Engine(SkipFingerprint, "goes on copying after its source has come back from a copy", "mixed", 70, 400),
+        DeliberateBreak.Engine(TrustCopiedRegion, "keeps the replica id of a region that has come back from a copy", "mixed", 1, 100),
+        DeliberateBreak.Engine(WipeWithoutCopies, "allows a wipe without counting the copies of objects", "mixed wipes", 2, 40),
+        DeliberateBreak.Engine(IgnorePausedCleanup, "lets a mirror expire what its source protects", "mixed", 9, 50),
+        DeliberateBreak.Engine(DropOffsetsAtReset, "drops the offsets of local groups in a reset", "mixed", 23, 100),
+        DeliberateBreak.Engine(PromoteWithoutSchemas, "promotes a mirror before its schemas are copied", "mixed", 111, 300),
+        DeliberateBreak.Engine(ForgetJoinedEnd, "lets a new group skip the records of a waiting child", "mixed", 1, 50),
+    ];
+}
