@@ -152,7 +152,8 @@ internal sealed class Stage : IDisposable
             missing.Count == 0, $"{when}, {Home.Name} has lost {missing.Count} acknowledged records in silence, such as {missing.FirstOrDefault()}.");
         (Written Record, string? Field) misread = (await ListMisreadAsync(log)).Find(m => m.Record.IsOwed && !m.Record.MayBeMisread);
         Require(
-            misread.Record is null, $"{when}, {Home.Name} reads {misread.Record} with {misread.Field ?? "no schema"}, not {misread.Record?.Schema?.Field}.");
+            misread.Record is null,
+            $"{when}, {Home.Name} reads {misread.Record} with {misread.Field ?? "no schema"}, not {misread.Record?.Schema?.Field}.");
     }
 
     /// <summary>Returns the records whose schema id is unknown in the home, or stands for a schema with another field.</summary>
