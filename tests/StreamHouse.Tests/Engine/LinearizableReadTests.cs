@@ -245,26 +245,21 @@ public class LinearizableReadTests
     }
 
     [Fact]
-    public async Task The_time_that_the_confirmation_takes_counts_as_waiting_for_data()
+    public void The_time_that_the_confirmation_takes_counts_as_waiting_for_data() => OneThread.Simulate(async () =>
     {
-        ManualTimeProvider clock = new();
-        await using EngineRig rig = await EngineRig.StartAsync(clock: clock);
+        ManualTimeProvider clock = OneThread.Clock!;
+        await using EngineRig rig = await EngineRig.StartAsync();
         TopicDescription topic = await rig.CreateTopicAsync();
-        rig.Metadata.BeforeLeaseRead = () => Task.Delay(TimeSpan.FromSeconds(3), clock);
+        rig.Metadata.BeforeLeaseRead = () => OneThread.PassAsync(3000);
         long started = clock.GetTimestamp();
 
-        OneThread.Run(
-            async () =>
-            {
-                using FetchResult fetched = await FetchAsync(rig, topic, 0, wait: TimeSpan.FromMilliseconds(3500));
-                fetched.Partitions[0].Error.ShouldBe(BrokerErrorCode.None);
-            },
-            clock);
+        using FetchResult fetched = await FetchAsync(rig, topic, 0, wait: TimeSpan.FromMilliseconds(3500));
 
+        fetched.Partitions[0].Error.ShouldBe(BrokerErrorCode.None);
         // The wait is neither shorter than requested nor longer by the three seconds of the confirmation.
         clock.GetElapsedTime(started).ShouldBeInRange(TimeSpan.FromMilliseconds(3500), TimeSpan.FromMilliseconds(3600));
         rig.Metadata.BeforeLeaseRead = null;
-    }
+    });
 
     [Fact]
     public void A_commit_that_the_collector_forestalled_leaves_no_fault_behind() => OneThread.Simulate(async () =>
