@@ -9,6 +9,7 @@ using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker;
@@ -36,7 +37,8 @@ internal sealed record BrokerStart(
         BrokerPorts ports, BrokerOptions options, bool alone, ClusterMembership? sole, StoreClocks? stores, BufferPool buffers, CancellationToken ct)
     {
         (Guid clusterId, _) = await ports.Metadata.GetOrCreateClusterAsync(ports.Random.NextGuid(), ct);
-        (OwnerGuard guard, Milestones milestones) = await OwnBucketAsync(ports, options, clusterId, isOnlyProcess: alone && sole is null, stores, ct);
+        (OwnerGuard guard, Milestones milestones) =
+            await OwnBucketAsync(ports, options, clusterId, isOnlyProcess: alone && sole is null, stores, buffers.Latch, ct);
 
         IReadOnlyList<DeletedGroup> deleted = await ports.Metadata.ListDeletedGroupsAsync(ct);
         Dictionary<long, KnownGroup> groups = await ReadGroupsAsync(ports.Metadata, deleted, ct);
@@ -60,14 +62,17 @@ internal sealed record BrokerStart(
     }
 
     private static async Task<(OwnerGuard, Milestones)> OwnBucketAsync(
-        BrokerPorts ports, BrokerOptions options, Guid clusterId, bool isOnlyProcess, StoreClocks? stores, CancellationToken ct)
+        BrokerPorts ports, BrokerOptions options, Guid clusterId, bool isOnlyProcess, StoreClocks? stores, FailureLatch latch, CancellationToken ct)
     {
         ILogger logger = ports.Loggers.CreateLogger<Milestones>();
         OwnerServices services = new(
             ports.Metadata, new MilestoneObjects(clusterId, ports.Objects, logger), ports.Random.NextGuid(), options.Lifecycle.MilestoneInterval,
-            ports.Clock, logger);
+            ports.Clock, logger)
+        {
+            Latch = latch,
+        };
         TakeOver takeOver = new(services, new TakeOverRequest(
-            options.DatabaseMoved, options.AcceptOldMetadata, isOnlyProcess, token => MetadataRepair.RunAsync(clusterId, ports, token)));
+            options.DatabaseMoved, options.AcceptOldMetadata, isOnlyProcess, token => MetadataRepair.RunAsync(clusterId, ports, latch, token)));
 
         // This comes before the marker, because a refused database must not write one.
         OwnerFindings found = await takeOver.InspectAsync(ct);

@@ -3,6 +3,7 @@ using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Topics;
 
@@ -17,7 +18,7 @@ namespace StreamHouse.Broker.Balancing;
 /// <param name="made">Counts a step.</param>
 internal sealed class Balancer(
     IBalanceStore store, LoadBoard board, ClusterFollower? cluster, TopicCatalog topics, Leadership leadership, ISplits splits,
-    Action<BalanceAction> made, BalanceOptions options, TimeProvider clock, ILogger logger)
+    Action<BalanceAction> made, BalanceOptions options, TimeProvider clock, ILogger logger, FailureLatch latch)
 {
     private Dictionary<Guid, long> _overloadedSince = [];
 
@@ -69,6 +70,8 @@ internal sealed class Balancer(
 
     private async Task MoveAsync(BalancePlan plan, CancellationToken ct)
     {
+        Invariant.Check(
+            plan.Rows.All(static row => row.Replicas?.Replicas.HasDistinctHolders() != false), "A relief leads to distinct holders.", latch);
         if (await store.StorePlanAsync(plan, ct))
         {
             foreach (BalanceStep step in plan.Steps)

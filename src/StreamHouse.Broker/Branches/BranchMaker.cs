@@ -80,8 +80,10 @@ internal sealed class BranchMaker(
                 Config = rows.Topic.Config.With(TopicConfig.CleanupPausedName, "true"),
                 CreatedAt = services.Clock.GetUtcNow(),
             };
-            Invariant.Check(topic.Config.IsCleanupPaused && topic.Id != rows.Topic.Id, "A branch has an id of its own, and expires nothing at first.");
-            Invariant.Check(deleted is null || rows.Topic.Id.Value == deleted, "An undelete copies the rows of the deleted topic.");
+            Invariant.Check(
+                topic.Config.IsCleanupPaused && topic.Id != rows.Topic.Id,
+                "A branch has an id of its own, and expires nothing at first.", services.Latch);
+            Invariant.Check(deleted is null || rows.Topic.Id.Value == deleted, "An undelete copies the rows of the deleted topic.", services.Latch);
             int? factor = rows.Leases[0].Replicas is { HasDefaultFactor: false } replicas ? replicas.Wanted.Count : null;
             topics.PlanBranch(topic, replaced, factor);
             string[] groups = [.. rows.Groups.Where(group => request.CopiesGroup(Unqualified(group)))];

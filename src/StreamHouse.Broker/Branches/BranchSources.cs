@@ -28,7 +28,9 @@ internal sealed class BranchSources(CheckpointServices services, CheckpointReque
             kept = await FindDeletedAsync(request.Source, kept.Topic.Id, ct);
         }
         return (
-            ChosenCheckpoint.Of(await requests.ReadAsync(ct), all => all.Find(name => name.Number == kept.Checkpoint) ?? throw NotKept(request.Source)),
+            ChosenCheckpoint.Of(
+                await requests.ReadAsync(ct), all => all.Find(name => name.Number == kept.Checkpoint) ?? throw NotKept(request.Source),
+                services.Latch),
             kept.Topic.Id);
     }
 

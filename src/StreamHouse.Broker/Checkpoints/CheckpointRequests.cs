@@ -30,7 +30,7 @@ internal sealed class CheckpointRequests(CheckpointServices services, Checkpoint
                 BrokerErrorCode.InvalidRequest,
                 $"{CheckpointName.Format(at!.Value)} is in the future. It is {CheckpointName.Format(state.Now)} now. A time without a zone is UTC.");
         }
-        return ChosenCheckpoint.Of(at is null ? await CreateAsync(ct) : state, names => CheckpointName.Choose(names, at));
+        return ChosenCheckpoint.Of(at is null ? await CreateAsync(ct) : state, names => CheckpointName.Choose(names, at), services.Latch);
     }
 
     /// <summary>Waits for a checkpoint that begins after this call, and returns a state that has it.</summary>
@@ -85,12 +85,12 @@ internal sealed class CheckpointRequests(CheckpointServices services, Checkpoint
 /// <summary>One checkpoint among all that are usable.</summary>
 internal sealed record ChosenCheckpoint(CheckpointName Name, CheckpointEntry Entry, List<CheckpointName> All)
 {
-    public static ChosenCheckpoint Of(RecoveryState state, Func<List<CheckpointName>, CheckpointName> choose)
+    public static ChosenCheckpoint Of(RecoveryState state, Func<List<CheckpointName>, CheckpointName> choose, FailureLatch latch)
     {
         List<CheckpointEntry> entries = state.ListCheckpoints().ConvertAll(hold => hold.Checkpoint!);
         List<CheckpointName> names = entries.ConvertAll(entry => CheckpointName.TryParse(entry.Name)!);
         CheckpointName chosen = choose(names);
-        Invariant.Check(names.Contains(chosen), "Only a usable checkpoint is chosen.");
+        Invariant.Check(names.Contains(chosen), "Only a usable checkpoint is chosen.", latch);
         return new(chosen, entries[names.IndexOf(chosen)], names);
     }
 }

@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Clocks;
 using StreamHouse.Broker.Health;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Checkpoints;
 
@@ -8,7 +9,7 @@ namespace StreamHouse.Broker.Checkpoints;
 /// <param name="MayChangeBucket">Checks that the database still owns the bucket. Returns false while the bucket must stay unchanged.</param>
 internal sealed record CheckpointServices(
     Guid ClusterId, BrokerPorts Ports, ITableExports Exports, RecoveryOptions Options, TailUploads Tails, StorageHealth Storage,
-    Func<CancellationToken, Task<bool>> MayChangeBucket)
+    Func<CancellationToken, Task<bool>> MayChangeBucket, FailureLatch Latch)
 {
     public IMetadataStore Metadata => Ports.Metadata;
 

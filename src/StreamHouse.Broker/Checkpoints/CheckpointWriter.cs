@@ -24,7 +24,6 @@ internal sealed class CheckpointWriter(CheckpointServices services, Guid hold)
 
         // Without the hold, the collector could delete an object that a merge releases during the export.
         long number = await _metadata.BeginCheckpointAsync(hold, ct);
-        Invariant.Check(number > 0, "The metadata numbers checkpoints from one.");
         using ITableExport export = services.Exports.Begin(hold);
 
         // With later offsets, a restored pipeline would skip input whose output is still in a tail.
@@ -37,11 +36,11 @@ internal sealed class CheckpointWriter(CheckpointServices services, Guid hold)
         var takenAt = DateTimeOffset.FromUnixTimeMilliseconds(services.Clock.Bound(snapshot.TakenAt + duration).Later.ToUnixTimeMilliseconds());
         takenAt = takenAt > snapshot.TakenAt + duration ? takenAt : snapshot.TakenAt;
         string name = new CheckpointName(number, takenAt, hold.ToString("N")[..8]).ToString();
-        Invariant.Check(CheckpointName.TryParse(name)?.Number == number, "A listing can read the name of each checkpoint.");
+        Invariant.Check(CheckpointName.TryParse(name)?.Number == number, "A listing can read the name of each checkpoint.", services.Latch);
         CheckpointIndex index = new(
             services.ClusterId, name, snapshot.Contents, await StorePartsAsync(name, export, ct),
             incomplete.GroupBy(p => p.Topic.Value, p => p.Partition).ToDictionary(topic => topic.Key, topic => topic.Order().ToArray()));
-        Invariant.Check(index.Parts.Count > 0, "An index is stored after its parts.");
+        Invariant.Check(index.Parts.Count > 0, "An index is stored after its parts.", services.Latch);
         await services.Ports.Objects.EnsureAsync(services.Files.IndexKey(name), index.Encode(), services.Clock, ct);
         CheckpointEntry entry = new(name, takenAt, snapshot.Contents.Rows, index.Parts.Sum(part => (long)part.Bytes));
         return await _metadata.CompleteCheckpointAsync(hold, entry, snapshot.Marks, snapshot.Version, ct) ? duration : throw Expired();

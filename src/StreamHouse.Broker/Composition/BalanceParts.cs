@@ -27,7 +27,7 @@ internal sealed class BalanceParts : IAsyncDisposable
             LoadGauges gauges = new();
             gauges.Observe(ports.Metrics, meter, core.Catalog);
             Balancer = new Balancer(
-                ports.Metadata, Board, parts.Follower, core.Catalog, core.Leadership, splits, gauges.Count, options, ports.Clock, logger);
+                ports.Metadata, Board, parts.Follower, core.Catalog, core.Leadership, splits, gauges.Count, options, ports.Clock, logger, core.Latch);
         }
     }
 

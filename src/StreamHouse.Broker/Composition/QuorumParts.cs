@@ -19,7 +19,7 @@ internal sealed class QuorumParts
         QuorumOptions options = core.Options.Quorum;
         Func<Task> announce =
             ports.PeerCalls is { } peers ? new TopicAnnouncer(peers, cluster, fleet.Membership).AnnounceToAllAsync : () => Task.CompletedTask;
-        Rules = new ReplicaRules(cluster, options, ports.ClusterSize, ports.Clock);
+        Rules = new ReplicaRules(cluster, options, ports.ClusterSize, ports.Clock, core.Latch);
         ReplicaTable? table = null;
         if (ports.Replicas is { } host && fleet.Membership.Capacity > 0)
         {
@@ -30,7 +30,7 @@ internal sealed class QuorumParts
                 fleet.Membership.HandOverTimeout, () => fleet.Session.IsSure && !stop.IsCancellationRequested && !core.Latch.Failed.IsCompleted,
                 core.Loops, ports.Clock, logger);
             table = new ReplicaTable(services, ports.Metadata);
-            ReplicaPlanner planner = new(ports.Metadata, cluster, Rules, options, announce, ports.Clock, logger);
+            ReplicaPlanner planner = new(ports.Metadata, cluster, Rules, options, announce, ports.Clock, logger, core.Latch);
             Keeper = new QuorumKeeper(services, table, planner, fleet.Session, announce, stop);
         }
         FollowedBytes = () => table?.FollowedBytes ?? 0;
@@ -38,7 +38,7 @@ internal sealed class QuorumParts
         {
             HasParkedObjects = ports.HasParkedObjects,
         };
-        Admin = new ReplicaAdmin(ports.Metadata, cluster, Rules, Survey, table, announce, ports.Clock, logger);
+        Admin = new ReplicaAdmin(ports.Metadata, cluster, Rules, Survey, table, announce, ports.Clock, logger, core.Latch);
     }
 
     public ReplicaRules Rules { get; }

@@ -12,7 +12,7 @@ internal sealed class RecoveryParts
         BrokerPorts ports = core.Ports;
         TailUploads tails = new(ports.Metadata, parts.Writes.Led, parts.Writes.Uploads.Local, parts.Survey, ports.Clock);
         CheckpointServices services = new(
-            core.Start.ClusterId, ports, exports, core.Options.Recovery, tails, core.Storage, core.Start.Milestones.MayCollectAsync);
+            core.Start.ClusterId, ports, exports, core.Options.Recovery, tails, core.Storage, core.Start.Milestones.MayCollectAsync, core.Latch);
         Keeper = new CheckpointKeeper(services, () => parts.Follower?.View.Version ?? core.Catalog.Version);
         CheckpointRequests requests = new(services, Keeper);
         BranchMaker branches = new(services, requests, parts.Topics, core.Catalog, parts.Partitions, parts.AgentGroup);

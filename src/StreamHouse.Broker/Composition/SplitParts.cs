@@ -16,7 +16,7 @@ internal sealed class SplitParts
             core.Logger<SplitAdmin>());
         Keeper = new SplitKeeper(
             ports.Metadata, core.Catalog, parts.Topics, parts.Writes.Led, parts.Writes.Uploads, core.Options.Splits, ports.Clock,
-            core.Logger<SplitKeeper>());
+            core.Logger<SplitKeeper>(), core.Latch);
         ports.Metrics.Observe(ObservedMetric.ClosedChildren, () => core.Catalog.All.Where(t => t.Splits is not null)
             .Select(t => MetricSample.Of(t.Splits!.Closed, ("topic", t.Name))));
     }

@@ -15,7 +15,9 @@ namespace StreamHouse.Broker.Convergence;
 /// <param name="replica">The replica id of local writes.</param>
 /// <param name="memory">Counts the state.</param>
 /// <param name="decompressedBytesMax">The limit for the records of a batch.</param>
-internal sealed class MergeState(TopicDescription topic, int partition, long replica, MergeMemory memory, int decompressedBytesMax)
+/// <param name="latch">The latch of the engine.</param>
+internal sealed class MergeState(
+    TopicDescription topic, int partition, long replica, MergeMemory memory, int decompressedBytesMax, FailureLatch latch)
 {
     // The dictionary's entry, and the heads of two arrays.
     private const int KeyOverheadBytes = 96;
@@ -70,7 +72,7 @@ internal sealed class MergeState(TopicDescription topic, int partition, long rep
     /// <summary>Gives local writes an id under which this state lacks no write.</summary>
     public void Confirm(long id)
     {
-        Invariant.Check(id != 0, "A replica id is never 0.");
+        Invariant.Check(id != 0, "A replica id is never 0.", latch);
         replica = id;
         Volatile.Write(ref _provisional, 0);
         EndHold();
@@ -157,7 +159,7 @@ internal sealed class MergeState(TopicDescription topic, int partition, long rep
         {
             Put(key, _keys[key] with { Header = header });
         }
-        Invariant.Check(merged.SeenClock >= _seenClock, "The clock of a partition never falls.");
+        Invariant.Check(merged.SeenClock >= _seenClock, "The clock of a partition never falls.", latch);
         (_seenClock, _last) = (merged.SeenClock, merged.LastHeader is { } last ? new LoggedState(endOffset - 1, last) : _last);
         Interlocked.Add(ref _conflicts, merged.Conflicts);
     }

@@ -33,7 +33,7 @@ internal sealed class QuorumDurability(IReplicatedLog? log) : DurabilityRules
 
     public override void Write(NodeLog nodeLog, NodeLogEntry batch)
     {
-        Invariant.Check(log is not null, "Only a writer with a Raft log admits a quorum batch.");
+        Invariant.Check(log is not null, "Only a writer with a Raft log admits a quorum batch.", nodeLog.Latch);
         log.Append(batch);
     }
 
@@ -41,7 +41,7 @@ internal sealed class QuorumDurability(IReplicatedLog? log) : DurabilityRules
 
     public override void Release(NodeLog nodeLog, long group, long endOffset)
     {
-        Invariant.Check(log is not null, "Only a writer with a Raft log uploads quorum batches.");
+        Invariant.Check(log is not null, "Only a writer with a Raft log uploads quorum batches.", nodeLog.Latch);
         log.MarkTiered(endOffset);
     }
 }

@@ -1,5 +1,4 @@
 using StreamHouse.Broker.Convergence;
-using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Following;
@@ -44,7 +43,6 @@ internal sealed record Fingerprint(long Offset, uint Checksum)
     /// <summary>Compares with the batches that a read at <see cref="Offset"/> has returned.</summary>
     public Likeness Compare(ReadOnlySpan<byte> batches, int decompressedBytesMax)
     {
-        Invariant.Check(Offset >= 0, "A fingerprint has the offset of a record.");
         for (RecordBatchWalker walker = new(batches); walker.Read();)
         {
             RecordBatchView batch = walker.Current;

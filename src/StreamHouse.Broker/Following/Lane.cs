@@ -130,7 +130,8 @@ internal sealed class Lane<T>(LinkReader<T> reader, IRemoteLog remote, int broke
         int share = Math.Max(PartitionBytesMin, FetchBytesMax / _members.Count);
         foreach (T follower in _members)
         {
-            Invariant.Check(follower.Target.Partition == follower.Source, "A lane fetches only for followers that it has admitted.");
+            Invariant.Check(
+                follower.Target.Partition == follower.Source, "A lane fetches only for followers that it has admitted.", services.Loops.Latch);
             ByteRate? rate = follower.Rate;
             if (rate?.Delay is { Ticks: > 0 } delay)
             {

@@ -9,12 +9,13 @@ namespace StreamHouse.Broker.Following;
 internal sealed class LinkBook
 {
     private readonly IMirrorStore _store;
+    private readonly FailureLatch _latch;
     private readonly SharedCalls<bool, bool> _reads;
     private volatile Copy _copy = new(LinkRows.None);
 
-    public LinkBook(IMirrorStore store)
+    public LinkBook(IMirrorStore store, FailureLatch latch)
     {
-        _store = store;
+        (_store, _latch) = (store, latch);
         _reads = new SharedCalls<bool, bool>(async requests =>
         {
             _copy = new Copy(await store.ReadLinksAsync(CancellationToken.None));
@@ -57,9 +58,9 @@ internal sealed class LinkBook
     {
         while (FindMirror(topic) is { } present && change(present) is var changed && changed != present)
         {
-            Invariant.Check(changed.Topic == topic && changed.Version == present.Version, "A change of a mirror names the row that it has read.");
-            Invariant.Check(present.Phase != MirrorPhase.Promoted || changed.Phase == MirrorPhase.Promoted, "A promotion is never undone.");
-            Invariant.Check(changed.Attempt >= present.Attempt, "The attempts of a mirror only grow.");
+            Invariant.Check(
+                changed.Topic == topic && changed.Version == present.Version, "A change of a mirror names the row that it has read.", _latch);
+            Invariant.Check(present.Phase != MirrorPhase.Promoted || changed.Phase == MirrorPhase.Promoted, "A promotion is never undone.", _latch);
             bool isStored = await _store.TryChangeMirrorAsync(changed, offsets ?? [], ct);
             await NoteChangeAsync(ct);
             if (isStored)

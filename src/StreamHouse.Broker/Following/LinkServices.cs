@@ -21,7 +21,7 @@ internal sealed record LinkServices(
 
     public required LogProbe Probe { get; init; }
 
-    public LinkBook Book { get; } = new(Ports.Metadata);
+    public LinkBook Book { get; } = new(Ports.Metadata, Loops.Latch);
 
     /// <summary>Whether all servers have version 0.6 or later. An older one refuses the newer fields and arguments of mirrors.</summary>
     public Func<bool> IsUpgraded { get; init; } = static () => true;

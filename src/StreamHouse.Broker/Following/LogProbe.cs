@@ -18,6 +18,8 @@ internal sealed class LogProbe(TieredReader tiered, BufferPool buffers, int deco
 
     public int DecompressedBytesMax => decompressedBytesMax;
 
+    public FailureLatch Latch => buffers.Latch;
+
     /// <summary>Reads a led partition from its tail or its objects. The caller must release the result.</summary>
     public async Task<PartitionFetch> ReadAsync(PartitionWriter writer, long offset, int bytes, CancellationToken ct)
     {
@@ -40,7 +42,7 @@ internal sealed class LogProbe(TieredReader tiered, BufferPool buffers, int deco
             from = Math.Max(log.LogStartOffset, log.HighWatermark - step);
             last = await LookAsync(writer, from, bytes => Fingerprint.OfLast(bytes.Span, log.HighWatermark, decompressedBytesMax), ct);
         }
-        Invariant.Check(!(last?.Offset >= log.HighWatermark), "A fingerprint is of a visible record.");
+        Invariant.Check(!(last?.Offset >= log.HighWatermark), "A fingerprint is of a visible record.", Latch);
         return last;
     }
 
@@ -54,6 +56,7 @@ internal sealed class LogProbe(TieredReader tiered, BufferPool buffers, int deco
     /// <summary>Looks for a record in the source of each follower. A follower without an answer is told why it waits.</summary>
     public async Task<Likeness[]> CompareAsync(IRemoteBroker broker, IReadOnlyList<(Follower Follower, Fingerprint Print)> asked, CancellationToken ct)
     {
+        Invariant.Check(asked.All(static one => one.Print.Offset >= 0), "A fingerprint has the offset of a record.", Latch);
         var found = new Likeness[asked.Count];
         string?[] problems = new string?[asked.Count];
         List<int> open = [.. Enumerable.Range(0, asked.Count)], outside = [];

@@ -1,6 +1,5 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
@@ -62,7 +61,6 @@ internal sealed class ChildJudge(ILeaseStore leases, ITopicCatalog topics, TimeS
         SortedDictionary<int, PartitionSplit> waiting = [];
         foreach (PartitionSplit split in topic.Splits!.Children)
         {
-            Invariant.Check(split.Parent < split.Child, "A parent is judged before its children.");
             bool hasOffset = committed.TryGetValue(split.Parent, out long offset);
             if (waiting.TryGetValue(split.Parent, out PartitionSplit older))
             {

@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using StreamHouse.Contracts.Cluster;
-using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Metadata;
 
@@ -46,12 +45,14 @@ public sealed record ReplicaSet(IReadOnlyList<ReplicaKey> Founders, IReadOnlyLis
     /// <summary>Creates the replicas of a new group.</summary>
     internal static ReplicaSet Found(IReadOnlyList<int> holders)
     {
-        Invariant.Check(holders.Count > 0 && holders.Distinct().Count() == holders.Count, "A group is founded by distinct holders.");
         ReplicaKey[] founders = [.. holders.Select((holder, i) => new ReplicaKey(holder, i + 1))];
         return new(founders, founders) { Preferred = holders[0], LastNumber = founders.Length, SettledNumber = founders.Length };
     }
 
     internal List<int> WantedHolders() => [.. Wanted.Select(static key => key.Holder)];
+
+    /// <summary>Whether it wants a replica, and at most one on each holder.</summary>
+    internal bool HasDistinctHolders() => Wanted.Count > 0 && Wanted.DistinctBy(static key => key.Holder).Count() == Wanted.Count;
 
     /// <summary>Finds the wanted or leaving replica of a holder.</summary>
     internal ReplicaKey? Find(int holder) => Find(Wanted, holder) ?? Find(Leaving, holder);
@@ -68,7 +69,6 @@ public sealed record ReplicaSet(IReadOnlyList<ReplicaKey> Founders, IReadOnlyLis
     /// <param name="epoch">The lease epoch. New numbers exceed it, because a restore raises epochs past all that were in use.</param>
     internal ReplicaSet MoveTo(IReadOnlyList<int> holders, long epoch)
     {
-        Invariant.Check(holders.Count > 0 && holders.Distinct().Count() == holders.Count, "A move leads to distinct holders.");
         int number = (int)Math.Max(LastNumber, epoch);
         ReplicaKey[] wanted = [.. holders.Select(holder => Find(holder) ?? new ReplicaKey(holder, ++number))];
         return wanted.ToHashSet().SetEquals(Wanted) ? this with { Wanted = wanted } : this with

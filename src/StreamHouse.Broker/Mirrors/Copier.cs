@@ -64,7 +64,7 @@ internal sealed class Copier(
     /// <summary>Applies the newest row of the mirror.</summary>
     public void Configure(StoredMirror changed, ByteRate? rate)
     {
-        Invariant.Check(changed.Topic == Writer.Partition.Topic, "A copier gets only the row of its own mirror.");
+        Invariant.Check(changed.Topic == Writer.Partition.Topic, "A copier gets only the row of its own mirror.", services.Loops.Latch);
         if (changed.Attempt != _mirror.Attempt)
         {
             Restart();
@@ -101,7 +101,7 @@ internal sealed class Copier(
     {
         long end = LogEnd;
         NoteSource(fetched.HighWatermark, isFresh: EpochBelow(end) is null);
-        CopyPlan plan = new(fetched, Math.Max(end, _firstOffset), end);
+        CopyPlan plan = new(fetched, Math.Max(end, _firstOffset), end, services.Loops.Latch);
         if (plan.LacksRecords && EpochBelow(end) is not null && await cleanup.ReadAsync(Writer.Config, ct) is var source && MayMissTombstones(source))
         {
             Stall(

@@ -25,6 +25,7 @@ internal sealed class CopyPlan
     private readonly List<CopyStep> _steps = [];
     private readonly Queue<RemoteAbort> _unbegun;
     private readonly HashSet<long> _aborting = [];
+    private readonly FailureLatch _latch;
     private long _next;
     private long _covered;
     private CopyStep _last = new(0, -1, null, -1);
@@ -33,9 +34,11 @@ internal sealed class CopyPlan
     /// <param name="fetched">The response.</param>
     /// <param name="position">The offset that was asked for.</param>
     /// <param name="end">The end of the mirror. It is below the position only before the first record.</param>
-    public CopyPlan(RemoteBatches fetched, long position, long end)
+    /// <param name="latch">The latch of the engine.</param>
+    public CopyPlan(RemoteBatches fetched, long position, long end, FailureLatch latch)
     {
-        Invariant.Check(end <= position, "A mirror fetches from its end, or from above it.");
+        Invariant.Check(end <= position, "A mirror fetches from its end, or from above it.", latch);
+        _latch = latch;
         _unbegun = new Queue<RemoteAbort>(fetched.Aborted.OrderBy(static a => a.FirstOffset));
         (_next, _covered) = (position, end);
         BufferSlice bytes = fetched.Batches ?? default;
@@ -85,7 +88,7 @@ internal sealed class CopyPlan
         {
             return null;
         }
-        Invariant.Check(_covered <= _next, "A plan covers only offsets that it has passed.");
+        Invariant.Check(_covered <= _next, "A plan covers only offsets that it has passed.", _latch);
         LacksRecords |= batch.BaseOffset > _next || batch.RecordCount < batch.OffsetCount;
         (_next, _last) = (batch.NextOffset, new CopyStep(batch.LastOffset, Math.Max(-1, batch.PartitionLeaderEpoch), null, batch.MaxTimestamp));
         if (batch.RecordCount > 0 && !isAborted)

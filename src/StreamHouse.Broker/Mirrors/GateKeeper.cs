@@ -53,7 +53,7 @@ internal sealed class GateKeeper(LinkServices services, Uploaders uploads, Copie
             }
             if (writer.PrepareGateChange(change.Copier?.Report.SourceOffset ?? -1) is { } attempt)
             {
-                Invariant.Check(writer.IsGateChanging, "A gate is stored only while its partition refuses appends.");
+                Invariant.Check(writer.IsGateChanging, "A gate is stored only while its partition refuses appends.", services.Loops.Latch);
                 change.HasAttempt = true;
                 await StoreAsync(writer, attempt, ct);
                 return;
@@ -65,7 +65,8 @@ internal sealed class GateKeeper(LinkServices services, Uploaders uploads, Copie
 
     private async Task StoreAsync(PartitionWriter writer, GateChange attempt, CancellationToken ct)
     {
-        Invariant.Check(attempt.Lease.Partition == writer.Partition && attempt.Turn > 0, "A gate is stored in a turn of its own writer.");
+        Invariant.Check(
+            attempt.Lease.Partition == writer.Partition && attempt.Turn > 0, "A gate is stored in a turn of its own writer.", services.Loops.Latch);
         if (await services.Metadata.SettleGateAsync(attempt, ct) is not { } gate)
         {
             writer.Close(BrokerErrorCode.Fenced, "The lease of this partition is lost. Retry with its new leader.");

@@ -82,7 +82,9 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
     /// <returns>Also whether the snapshot is useless, because that mirror no longer runs.</returns>
     public async Task<(string Topic, bool IsUseless)?> FindLaggardAsync(OffsetSnapshot snapshot, CancellationToken ct)
     {
-        Invariant.Check(snapshot.Offsets.Count == 0 || snapshot.Ends.Count > 0, "Offsets are copied only with the ends that they wait for.");
+        Invariant.Check(
+            snapshot.Offsets.Count == 0 || snapshot.Ends.Count > 0,
+            "Offsets are copied only with the ends that they wait for.", services.Loops.Latch);
         List<TopicPartition> wanted = [.. snapshot.Ends.Where(end => end.Value > 0).Select(end => end.Key)];
         Dictionary<TopicPartition, long> reached =
             (await partitions.ReadAsync(wanted.FindAll(services.Catalog.Contains), ct)).ToDictionary(p => p.Partition, p => p.HighWatermark);

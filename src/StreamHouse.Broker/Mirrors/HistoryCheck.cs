@@ -75,7 +75,7 @@ internal static class HistoryCheck
         }
         foreach (((Follower follower, Fingerprint print), Likeness found) in asked.Zip(await probe.CompareAsync(broker, asked, ct)))
         {
-            Invariant.Check(!follower.IsChecked, "A mirror copies nothing while its last record is compared.");
+            Invariant.Check(!follower.IsChecked, "A mirror copies nothing while its last record is compared.", probe.Latch);
             if (found == Likeness.Other)
             {
                 ((Copier)follower).Diverge(

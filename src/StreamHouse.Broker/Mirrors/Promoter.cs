@@ -82,7 +82,7 @@ internal sealed class Promoter(
 
     private async Task<string?> FindObstacleAsync(StoredMirror mirror, CancellationToken ct)
     {
-        Invariant.Check(mirror.Phase == MirrorPhase.Sealing, "Only a planned promotion waits for its source.");
+        Invariant.Check(mirror.Phase == MirrorPhase.Sealing, "Only a planned promotion waits for its source.", services.Loops.Latch);
         MirrorSource source = await MirrorSource.ReadAsync(remote, mirror.Source, ct);
         if (HistoryCheck.Compare(mirror, source.ClusterId, source.Topic.Id, out _) is { } other)
         {
@@ -232,12 +232,13 @@ internal sealed class Promoter(
 
     private async Task<bool> PromoteAsync(StoredMirror mirror, List<CopiedOffset> offsets, string? groupWarnings, CancellationToken ct)
     {
-        Invariant.Check(mirror.Phase == MirrorPhase.Sealing, "A planned promotion ends only after it has begun.");
-        Invariant.Check(offsets.TrueForAll(o => o.Partition.Topic == mirror.Topic), "A promotion stores only the offsets of its mirror.");
+        Invariant.Check(mirror.Phase == MirrorPhase.Sealing, "A planned promotion ends only after it has begun.", services.Loops.Latch);
+        Invariant.Check(
+            offsets.TrueForAll(o => o.Partition.Topic == mirror.Topic), "A promotion stores only the offsets of its mirror.", services.Loops.Latch);
         long older;
         lock (_lock)
         {
-            Invariant.Check(_olderAtSource.Remove(mirror.Topic, out older), "A planned promotion has compared the log starts.");
+            Invariant.Check(_olderAtSource.Remove(mirror.Topic, out older), "A planned promotion has compared the log starts.", services.Loops.Latch);
         }
         (string? overdue, bool keepsUnread) = await _overdue.JudgeAsync(mirror.Topic, offsets, ct);
         string? trimmed = older > 0 ? $"The first {older} records of the source were deleted here before. A failback deletes them there too." : null;

@@ -21,7 +21,8 @@ internal sealed class SourceSeal(LinkServices services, IRemoteLog remote)
     /// <summary>Asks the source for a step. <see cref="Has"/> tells from its next description whether it has taken it.</summary>
     public async Task AskAsync(StoredMirror mirror, MirrorSource source, SealStep step, CancellationToken ct)
     {
-        Invariant.Check(mirror.Phase == MirrorPhase.Sealing && step != SealStep.Release, "Only a planned promotion seals a source.");
+        Invariant.Check(
+            mirror.Phase == MirrorPhase.Sealing && step != SealStep.Release, "Only a planned promotion seals a source.", services.Loops.Latch);
         if (!UsesClaims(mirror, source))
         {
             if (await services.Book.ChangeAttemptAsync(mirror, static row => row with { OwnsSeal = true }, ct))
@@ -43,7 +44,7 @@ internal sealed class SourceSeal(LinkServices services, IRemoteLog remote)
     /// <summary>Gives up the mirror's hold. The source stays sealed if another owner holds it too.</summary>
     public async Task ReleaseAsync(StoredMirror mirror, CancellationToken ct)
     {
-        Invariant.Check(mirror.Phase == MirrorPhase.Unsealing, "Only a cancellation removes a seal.");
+        Invariant.Check(mirror.Phase == MirrorPhase.Unsealing, "Only a cancellation removes a seal.", services.Loops.Latch);
         await (mirror.HasClaim ? ClaimAsync(mirror, SealStep.Release, ct) : remote.ChangeSettingAsync(mirror.Source, TopicConfig.SealedName, null, ct));
     }
 

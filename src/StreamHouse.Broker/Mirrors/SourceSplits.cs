@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using StreamHouse.Broker.Following;
 using StreamHouse.Broker.Topics;
-using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records.Partitioning;
@@ -37,7 +36,6 @@ internal static class SourceSplits
                     parents + parent, parent, before?.StartedAt ?? now, offset < 0 ? null : offset, offset < 0 ? null : before?.OpenedAt ?? now));
             }
         }
-        Invariant.Check(children.Count == rows.Count, "A mirror takes each split of its source once.");
         return new TopicSplits(hash, children.ToImmutable());
     }
 

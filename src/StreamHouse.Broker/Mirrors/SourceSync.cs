@@ -82,7 +82,9 @@ internal sealed class SourceSync(
         }
 
         // A warning is stored before the offsets that it is about, and removed after those that end it.
-        Invariant.Check(snapshot.Offsets.TrueForAll(o => o.Offset <= snapshot.Ends[o.Partition]), "No copied offset exceeds its source's end.");
+        Invariant.Check(
+            snapshot.Offsets.TrueForAll(o => o.Offset <= snapshot.Ends[o.Partition]),
+            "No copied offset exceeds its source's end.", services.Loops.Latch);
         await WarnAsync(snapshot.Warnings.Where(w => w.Value is not null), ct);
         await (snapshot.Offsets.Count > 0 ? services.Metadata.CopyOffsetsAsync(snapshot.Offsets, ct) : Task.CompletedTask);
         await WarnAsync(snapshot.Warnings.Where(w => w.Value is null), ct);

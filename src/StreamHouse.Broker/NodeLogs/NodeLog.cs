@@ -38,6 +38,8 @@ public sealed class NodeLog : IAsyncDisposable
         _housekeeper.Wake();
     }
 
+    internal FailureLatch Latch => _writer.Latch;
+
     /// <summary>
     /// After <see cref="NodeLogAdmission.Wait"/> or <see cref="NodeLogAdmission.NoSpace"/>, <see cref="Admit"/> may now return another result.
     /// Handlers must be short.

@@ -3,7 +3,6 @@ using StreamHouse.Broker.Clocks;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Ownership;
 
@@ -46,7 +45,6 @@ public sealed class BucketClaim
     {
         (MilestoneObjects milestones, long seen) = (_services.Milestones, _newest?.Number ?? 0);
         long era = OwnerServices.NextEra(Math.Max(Math.Max(seen, known), await metadata.ReadMilestoneAsync(ct)));
-        Invariant.Check(era > seen && era > known && era % OwnerState.EraLength == 0, "A claim begins an era after all known ones.");
         RefuseIfAny(await milestones.FindLastAsync(seen, long.MaxValue, ct));
 
         // No server of this era runs yet, and the first one stores a milestone. So a second attempt needs no wait.

@@ -129,7 +129,7 @@ internal sealed class Milestones(OwnerServices services, OwnerGuard guard)
     private async Task StoreAsync(Milestone milestone, CancellationToken ct)
     {
         guard.NoteMilestone(milestone.Number);
-        Invariant.Check(guard.Milestone >= milestone.Number, "The guard knows a milestone before the bucket has it.");
+        Invariant.Check(guard.Milestone >= milestone.Number, "The guard knows a milestone before the bucket has it.", services.Latch);
         if (!await _objects.TryStoreAsync(milestone, ct))
         {
             throw await guard.LoseAsync(

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Clocks;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Ownership;
 
@@ -14,8 +15,10 @@ namespace StreamHouse.Broker.Ownership;
 internal sealed record OwnerServices(
     IMetadataStore Metadata, MilestoneObjects Milestones, Guid Process, TimeSpan Interval, TimeProvider Clock, ILogger Logger)
 {
+    public FailureLatch Latch { get; init; } = new();
+
     /// <summary>The first milestone of the era after that of <paramref name="milestone"/>.</summary>
-    public static long NextEra(long milestone) => ((milestone / OwnerState.EraLength) + 1) * OwnerState.EraLength;
+    public static long NextEra(long milestone) => checked(((milestone / OwnerState.EraLength) + 1) * OwnerState.EraLength);
 
     /// <summary>A milestone that this process stores.</summary>
     public Milestone NewMilestone(long number)

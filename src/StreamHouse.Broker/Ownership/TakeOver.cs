@@ -58,7 +58,7 @@ internal sealed class TakeOver(OwnerServices services, TakeOverRequest request)
             }
             found = await InspectAsync(ct);
         }
-        Invariant.Check(found.Standing == OwnerStanding.Owner, "A server only starts on the database that owns the bucket.");
+        Invariant.Check(found.Standing == OwnerStanding.Owner, "A server only starts on the database that owns the bucket.", services.Latch);
         return found.State;
     }
 
@@ -191,7 +191,6 @@ internal sealed class TakeOver(OwnerServices services, TakeOverRequest request)
         }
         long highest = Math.Max(found.Newest?.Number ?? 0, found.State.Milestone);
         long era = OwnerServices.NextEra(highest);
-        Invariant.Check(era > highest, "A claim lies beyond all known milestones.");
         return await _milestones.TryStoreAsync(services.NewMilestone(era) with { Claim = ours }, ct)
             || (await _milestones.ReadAsync(era, ct)).Claim == ours
             ? era

@@ -5,10 +5,10 @@ using StreamHouse.Contracts.Diagnostics;
 namespace StreamHouse.Broker.Quorums;
 
 /// <summary>This server's replica of one partition. It applies Raft's entries to the tail, and tells the writer's log. Thread-safe.</summary>
-internal sealed class LocalReplica(ReplicaLabel label, TimeProvider clock) : IReplicaMachine
+internal sealed class LocalReplica(ReplicaLabel label, TimeProvider clock, FailureLatch latch) : IReplicaMachine
 {
     private readonly Lock _lock = new();
-    private readonly ReplicaTail _tail = new();
+    private readonly ReplicaTail _tail = new(latch);
     private volatile WriterLog? _log;
     private long _term;
     private long _leadsTerm;
@@ -62,7 +62,7 @@ internal sealed class LocalReplica(ReplicaLabel label, TimeProvider clock) : IRe
     /// <summary>Builds the tail from the whole log. The last entries may have been acknowledged, although this replica has not applied them.</summary>
     public async Task<ReplicaTail?> ReplayAsync()
     {
-        ReplicaTail whole = new();
+        ReplicaTail whole = new(latch);
         return await Raft.ReplayAsync(whole) ? whole : null;
     }
 
@@ -85,7 +85,7 @@ internal sealed class LocalReplica(ReplicaLabel label, TimeProvider clock) : IRe
         // A successor's batch can be applied before this replica hears that it no longer leads. It must acknowledge nothing here.
         if (decoded.Kind == TailEntryKind.Batch && _log is { } log && decoded.Epoch == log.Epoch)
         {
-            Invariant.Check(!isApplied || log.IsNext(decoded.Offset), "An applied batch completes its own append.");
+            Invariant.Check(!isApplied || log.IsNext(decoded.Offset), "An applied batch completes its own append.", latch);
             log.OnOutcome(isApplied);
         }
         else if (decoded.Kind == TailEntryKind.Open)
@@ -120,7 +120,7 @@ internal sealed class LocalReplica(ReplicaLabel label, TimeProvider clock) : IRe
 
     public void OnLeadershipChanged(bool leads, long term)
     {
-        Invariant.Check(term >= _term && (term > 0 || !leads), "A replica's term never falls, and a leader has one.");
+        Invariant.Check(term >= _term && (term > 0 || !leads), "A replica's term never falls, and a leader has one.", latch);
         _term = term;
         long next = leads ? term : 0;
         if (Interlocked.Exchange(ref _leadsTerm, next) != next)

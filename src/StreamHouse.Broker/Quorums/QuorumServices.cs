@@ -12,7 +12,7 @@ internal sealed record QuorumServices(
     IReplicaHost Host, ClusterFollower Cluster, Leadership Leadership, LedPartitions Led, TailMemory Memory, LeaderCalls Calls, QuorumOptions Options,
     TimeSpan HandOverTimeout, Func<bool> MayLead, BackgroundLoops Loops, TimeProvider Clock, ILogger Logger)
 {
-    public PendingBytes Pending { get; } = new(Options.PendingBytesMax, Memory.WakeWaiters);
+    public PendingBytes Pending { get; } = new(Options.PendingBytesMax, Memory.WakeWaiters, Loops.Latch);
 
     public MoveThrottle Throttle { get; } = new(Clock);
 }

@@ -3,7 +3,6 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Replicas;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
-using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Quorums;
 
@@ -33,6 +32,10 @@ internal sealed record RecoveryPlan(Refounding Refounding, PartitionRecovery Rep
         {
             throw new BrokerException(BrokerErrorCode.InvalidRequest, "No server that holds replicas answers. Start one first.");
         }
+        if (!answered.Contains(founder))
+        {
+            throw new BrokerException(BrokerErrorCode.Overloaded, "A server has answered for another disk than its session names. Retry.");
+        }
         List<int> holders =
             [.. before.Prepend(founder).OrderBy(h => !answered.Contains(h)).DistinctBy(h => view.FindHolder(h)?.NodeId).Take(before.Count)];
         Placement placement = new(view);
@@ -46,8 +49,6 @@ internal sealed record RecoveryPlan(Refounding Refounding, PartitionRecovery Rep
             HasDefaultFactor = row.Replicas.HasDefaultFactor,
         };
         long end = best?.EndOffset ?? row.EndOffset;
-        Invariant.Check(holders[0] == founder, "The founder of a recovered group is its first replica.");
-        Invariant.Check(holders.Count <= before.Count, "A recovery never raises a replication factor.");
         long[] producers = [.. row.OpenTransactions.Select(open => open.ProducerId).Union(best?.Producers ?? [])];
         string[] missing =
             [.. before.Concat(row.Replicas.Leaving.Select(key => key.Holder)).Except(answered).Select(NameOf).OfType<string>().Distinct()];

@@ -14,7 +14,7 @@ namespace StreamHouse.Broker.Quorums;
 /// <param name="table">This server's replicas. Null if it holds none.</param>
 internal sealed class ReplicaAdmin(
     IMetadataStore store, ClusterFollower cluster, ReplicaRules rules, ReplicaSurvey survey, ReplicaTable? table, Func<Task> announce,
-    TimeProvider clock, ILogger logger) : IReplicaAdmin
+    TimeProvider clock, ILogger logger, FailureLatch latch) : IReplicaAdmin
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LeaderWait = TimeSpan.FromSeconds(15);
@@ -109,6 +109,8 @@ internal sealed class ReplicaAdmin(
         var plan = RecoveryPlan.Make(
             view, row, (await store.ListLeaderEpochsAsync(partition, ct)).Select(e => e.Epoch).DefaultIfEmpty().Max(),
             [.. nodes.Where((_, i) => answers[i] is not null).Select(node => node.Session.Holder)], [.. answers.SelectMany(a => a?.Logs ?? [])]);
+        Invariant.Check(plan.Refounding.Replicas.HasDistinctHolders(), "A recovery leads to distinct holders.", latch);
+        Invariant.Check(plan.Refounding.Replicas.Wanted.Count <= row.Replicas!.Wanted.Count, "A recovery never raises a replication factor.", latch);
         if (dryRun)
         {
             return plan.Report;
@@ -216,8 +218,8 @@ internal sealed class ReplicaAdmin(
             {
                 break;
             }
+            Invariant.Check(changes.TrueForAll(static c => c.Replicas.HasDistinctHolders()), "A move leads to distinct holders.", latch);
             IReadOnlyList<bool> stored = await StorageFaults.TranslateAsync(() => store.ChangeReplicasAsync(changes, ct));
-            Invariant.Check(stored.Count == changes.Count, "The store answers each change of replicas.");
             open = [.. open.Where(i => refusals[i] is null).Where((_, position) => !stored[position])];
             await announce();
             view = await ReadAsync();

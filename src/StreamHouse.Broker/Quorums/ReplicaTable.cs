@@ -162,7 +162,7 @@ internal sealed class ReplicaTable(QuorumServices services, IReplicaStore store)
         Invariant.Check(!_running.ContainsKey(label.Group), "A server runs one replica of a group.", services.Loops.Latch);
         Invariant.Check(
             founders.Count == 0 || founders.Contains(new ReplicaKey(Holder, label.Number)), "Only a founder founds a group.", services.Loops.Latch);
-        LocalReplica replica = new(label, services.Clock) { Followed = bytes => Interlocked.Add(ref _followedBytes, bytes) };
+        LocalReplica replica = new(label, services.Clock, services.Loops.Latch) { Followed = bytes => Interlocked.Add(ref _followedBytes, bytes) };
         replica.Raft = services.Host.Run(label, founders, replica);
         ReplicaDriver driver = new(replica, new ReplicaKey(Holder, label.Number), services, group => Find(group)?.Replica);
         _tombstones.Remove(label.Group);

@@ -4,7 +4,7 @@ using StreamHouse.Contracts.Diagnostics;
 namespace StreamHouse.Broker.Quorums;
 
 /// <summary>The replicated state of a partition: an epoch, and the committed batches that are not in objects. Not safe for concurrent use.</summary>
-internal sealed class ReplicaTail : IReplicaState
+internal sealed class ReplicaTail(FailureLatch latch) : IReplicaState
 {
     private readonly List<(long Index, TailEntry Entry)> _batches = [];
     private long _appliedIndex;
@@ -42,7 +42,7 @@ internal sealed class ReplicaTail : IReplicaState
     /// <summary>Returns false if the entry is skipped.</summary>
     public bool TryApply(long index, in TailEntry entry)
     {
-        Invariant.Check(index > _appliedIndex, "Raft applies each entry once, and in order.");
+        Invariant.Check(index > _appliedIndex, "Raft applies each entry once, and in order.", latch);
         _appliedIndex = index;
         switch (entry.Kind)
         {
@@ -76,7 +76,7 @@ internal sealed class ReplicaTail : IReplicaState
     public bool TryTakeSnapshot(out long index, out ReadOnlyMemory<byte> snapshot)
     {
         (index, long epoch) = _batches.Count > 0 ? (_batches[0].Index - 1, _batches[0].Entry.Epoch) : (_appliedIndex, Epoch);
-        Invariant.Check(epoch <= Epoch, "No batch is newer than its tail's epoch.");
+        Invariant.Check(epoch <= Epoch, "No batch is newer than its tail's epoch.", latch);
         bool isDue = _isSnapshotDue && index > _snapshotIndex;
         snapshot = isDue ? new TailEntry(TailEntryKind.Snapshot, epoch, Start).Encode() : default;
         (_isSnapshotDue, _snapshotIndex) = (false, isDue ? index : _snapshotIndex);
@@ -92,6 +92,6 @@ internal sealed class ReplicaTail : IReplicaState
             _batches.Capacity = 0;
         }
         (End, _isSnapshotDue) = (Math.Max(End, tieredEnd), true);
-        Invariant.Check(tieredEnd <= Start && Start <= End, "A trimmed tail begins after the objects.");
+        Invariant.Check(tieredEnd <= Start && Start <= End, "A trimmed tail begins after the objects.", latch);
     }
 }

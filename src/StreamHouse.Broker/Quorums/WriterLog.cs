@@ -176,7 +176,7 @@ internal sealed class WriterLog(LocalReplica replica, long term, long epoch, Quo
 }
 
 /// <summary>Counts the bytes of all batches of a server that wait for their majority. Thread-safe.</summary>
-internal sealed class PendingBytes(long bytesMax, Action onRoom)
+internal sealed class PendingBytes(long bytesMax, Action onRoom, FailureLatch latch)
 {
     private long _bytes;
 
@@ -187,7 +187,7 @@ internal sealed class PendingBytes(long bytesMax, Action onRoom)
     public void Remove(long bytes)
     {
         long left = Interlocked.Add(ref _bytes, -bytes);
-        Invariant.Check(left >= 0, "Each pending batch leaves the count once.");
+        Invariant.Check(left >= 0, "Each pending batch leaves the count once.", latch);
         if (left < bytesMax && left + bytes >= bytesMax)
         {
             onRoom();

@@ -1,6 +1,5 @@
 using StreamHouse.Broker.Following;
 using StreamHouse.Broker.Links;
-using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Regions;
 
@@ -26,7 +25,6 @@ internal static class PositionCheck
     /// <summary>Marks those followers as checked whose source still has their last record, and notes the ends that they must reach.</summary>
     public static async Task RunAsync(IRemoteBroker broker, List<RegionFollower> followers, LogProbe probe, CancellationToken ct)
     {
-        Invariant.Check(followers.TrueForAll(static f => f.Reached.Owner != default), "A position has its owner before it is checked.");
         List<RegionFollower> asked = followers.FindAll(static f => f.Reached.Last is not null), sound = [.. followers.Except(asked)];
         foreach ((RegionFollower follower, Likeness found) in
             asked.Zip(await probe.CompareAsync(broker, [.. asked.Select(static f => ((Follower)f, f.Reached.Last!))], ct)))

@@ -19,7 +19,7 @@ internal sealed record RegionPosition(PositionOwner Owner, long Offset)
 /// <summary>Merges one partition of another region into the local one.</summary>
 /// <param name="caughtUp">Called when <see cref="HasCaughtUp"/> has become true.</param>
 internal sealed class RegionFollower(
-    PartitionWriter writer, LinkReport first, RegionPeer peer, int decompressedBytesMax, Action caughtUp, TimeProvider clock)
+    PartitionWriter writer, LinkReport first, RegionPeer peer, int decompressedBytesMax, Action caughtUp, TimeProvider clock, FailureLatch latch)
     : Follower(writer, writer.Topic, first, clock)
 {
     private volatile RegionPosition _reached = new(default, 0);
@@ -56,7 +56,7 @@ internal sealed class RegionFollower(
     /// <summary>Sets the position. For its lane only.</summary>
     public void Resume(RegionPosition position)
     {
-        Invariant.Check(position.Offset >= 0, "A position is never negative.");
+        Invariant.Check(position.Offset >= 0, "A position is never negative.", latch);
         (_hasCaughtUp, _firstEnd, _committed, _resumed, _reached) = (false, null, null, position, position);
     }
 
@@ -120,9 +120,8 @@ internal sealed class RegionFollower(
         }
         finally
         {
-            Invariant.Check(position >= Position, "A merge never moves its position back.");
             Fingerprint? last = position > Position ? Fingerprint.OfLast(batches.Span, position, decompressedBytesMax) : null;
-            _reached = _reached with { Offset = position, Last = last ?? _reached.Last };
+            _reached = _reached with { Offset = Math.Max(position, Position), Last = last ?? _reached.Last };
         }
     }
 

@@ -93,7 +93,7 @@ internal sealed class RegionTopic(
     private RegionFollower Create(PartitionWriter writer, RegionPeer peer) => new(
         writer, new LinkReport(
             new HeldLease(writer.Partition, writer.Epoch), peer.Name, MirrorState.Starting, 0, -1, services.Clock.GetUtcNow(), default, null),
-        peer, services.Probe.DecompressedBytesMax, loaded, services.Clock);
+        peer, services.Probe.DecompressedBytesMax, loaded, services.Clock, services.Loops.Latch);
 
     private async Task LoadAsync(PartitionWriter writer, TopicDescription topic, CancellationToken ct)
     {

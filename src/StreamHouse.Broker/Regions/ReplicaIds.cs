@@ -39,7 +39,7 @@ internal sealed class ReplicaIds(TopicId topic, LinkServices services)
     /// <summary>Prepares a loaded state. The last writer of a key replaces all earlier writes anyway.</summary>
     public void Begin(MergeState state, long replica, TopicConfig config)
     {
-        Invariant.Check(replica != 0, "A leader begins with a replica id.");
+        Invariant.Check(replica != 0, "A leader begins with a replica id.", services.Loops.Latch);
         if (config.Merge != MergeKind.Lww && config.Regions.Length > 1 && replica != Volatile.Read(ref _drawn))
         {
             state.Doubt(DrawAny(), services.Clock.GetTimestamp());

@@ -23,7 +23,7 @@ internal sealed class StateLoader(LogProbe probe, MergeMemory memory)
     /// <exception cref="BrokerException">The partition cannot be read.</exception>
     public async Task<MergeState> LoadAsync(PartitionWriter writer, TopicDescription topic, long replica, CancellationToken ct)
     {
-        MergeState state = new(topic, writer.Partition.Partition, replica, memory, probe.DecompressedBytesMax);
+        MergeState state = new(topic, writer.Partition.Partition, replica, memory, probe.DecompressedBytesMax, probe.Latch);
         await _places.EnterAsync();
         try
         {

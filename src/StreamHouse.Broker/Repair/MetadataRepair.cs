@@ -17,9 +17,9 @@ internal sealed class MetadataRepair
     // They take about 100 MB.
     public const int SlicesInMemoryMax = 250_000;
 
-    private MetadataRepair(BrokerPorts ports, long milestone)
+    private MetadataRepair(BrokerPorts ports, long milestone, FailureLatch latch)
     {
-        (Ports, Milestone) = (ports, milestone);
+        (Ports, Milestone, Latch) = (ports, milestone, latch);
         Logger = ports.Loggers.CreateLogger<MetadataRepair>();
     }
 
@@ -30,6 +30,8 @@ internal sealed class MetadataRepair
 
     public ILogger Logger { get; }
 
+    public FailureLatch Latch { get; }
+
     /// <summary>Null if a starting server repairs.</summary>
     public Rebuild? Rebuild { get; private init; }
 
@@ -37,16 +39,17 @@ internal sealed class MetadataRepair
     /// Runs the repair. Call it before the node log is opened, and before the epochs of the leases are raised. It is safe to repeat until then.
     /// </summary>
     /// <exception cref="IOException">A store did not respond.</exception>
-    public static Task RunAsync(Guid clusterId, BrokerPorts ports, CancellationToken ct) => RunAsync(clusterId, ports, SlicesInMemoryMax, ct);
+    public static Task RunAsync(Guid clusterId, BrokerPorts ports, FailureLatch latch, CancellationToken ct) =>
+        RunAsync(clusterId, ports, SlicesInMemoryMax, latch, ct);
 
     /// <summary>Does the same with another limit on the slices in memory. See <see cref="SliceSearch"/>.</summary>
-    public static Task RunAsync(Guid clusterId, BrokerPorts ports, int slicesMax, CancellationToken ct) =>
-        RunAsync(clusterId, ports, slicesMax, rebuild: null, ct);
+    public static Task RunAsync(Guid clusterId, BrokerPorts ports, int slicesMax, FailureLatch latch, CancellationToken ct) =>
+        RunAsync(clusterId, ports, slicesMax, rebuild: null, latch, ct);
 
     /// <summary>Does the same for a rebuild.</summary>
-    public static async Task RunAsync(Guid clusterId, BrokerPorts ports, int slicesMax, Rebuild? rebuild, CancellationToken ct)
+    public static async Task RunAsync(Guid clusterId, BrokerPorts ports, int slicesMax, Rebuild? rebuild, FailureLatch latch, CancellationToken ct)
     {
-        MetadataRepair repair = new(ports, await ports.Metadata.ReadMilestoneAsync(ct)) { Rebuild = rebuild };
+        MetadataRepair repair = new(ports, await ports.Metadata.ReadMilestoneAsync(ct), latch) { Rebuild = rebuild };
         Log.Started(repair.Logger, ports.Objects.Location);
         await ports.Metadata.TakeVerdictsAsync(repair.Milestone, ct);
         long slices = await repair.ReplayAsync(clusterId, slicesMax, ct);
@@ -77,7 +80,7 @@ internal sealed class MetadataRepair
                 partition.DropReplaced(logged[partition.Lease.GroupId]);
             }
             slices += (await TaskWaits.AllAsync(Enumerable.Range(0, PartitionsAtOnce).Select(_ => ReplayEachAsync(found, ct)))).Sum();
-            Invariant.Check(found.Count == 0, "Each partition with found slices is replayed before the cut.");
+            Invariant.Check(found.Count == 0, "Each partition with found slices is replayed before the cut.", Latch);
             (waiting, isFirst) = (search.Postponed, false);
             if (Rebuild is not null && search.Unknown.Count > 0)
             {

@@ -29,7 +29,8 @@ internal sealed class PartitionReplay(MetadataRepair repair, FoundSlices found)
             _log = _log with { Epoch = Math.Max(_log.Epoch, last.Epoch) };
         }
         List<FoundSlice> merged = [.. found.ChooseMerged()];
-        Invariant.Check(merged.Zip(merged.Skip(1)).All(p => p.First.Slice.EndOffset <= p.Second.Slice.BaseOffset), "Merged slices do not overlap.");
+        Invariant.Check(
+            merged.Zip(merged.Skip(1)).All(p => p.First.Slice.EndOffset <= p.Second.Slice.BaseOffset), "Merged slices do not overlap.", repair.Latch);
         foreach (FoundSlice slice in merged.Where(s => s.Slice.EndOffset <= found.Lease.EndOffset))
         {
             await TryAdoptAsync(slice, ct);
@@ -45,7 +46,7 @@ internal sealed class PartitionReplay(MetadataRepair repair, FoundSlices found)
         {
             ct.ThrowIfCancellationRequested();
         }
-        Invariant.Check(_log.EndOffset >= found.Lease.EndOffset && _log.Epoch >= found.Lease.Epoch, "A replay takes no log back.");
+        Invariant.Check(_log.EndOffset >= found.Lease.EndOffset && _log.Epoch >= found.Lease.Epoch, "A replay takes no log back.", repair.Latch);
         Report(later);
         return _adopted;
     }
@@ -108,14 +109,15 @@ internal sealed class PartitionReplay(MetadataRepair repair, FoundSlices found)
     private async Task<bool> TryAdoptAsync(FoundSlice candidate, CancellationToken ct, long logStart = 0)
     {
         SegmentSlice slice = candidate.Slice;
-        Invariant.Check(slice.Partition == _log.Partition, "A replay only adopts slices of its own partition.");
-        Invariant.Check(slice.BaseOffset <= Math.Max(_log.EndOffset, logStart), "A replay only skips offsets that retention has deleted.");
+        Invariant.Check(slice.Partition == _log.Partition, "A replay only adopts slices of its own partition.", repair.Latch);
+        Invariant.Check(
+            slice.BaseOffset <= Math.Max(_log.EndOffset, logStart), "A replay only skips offsets that retention has deleted.", repair.Latch);
         SliceTransactions? transactions;
         try
         {
             // The markers of the transactions that are open before a gap may be in that gap.
             transactions = await SliceWalk.RunAsync(
-                repair.Ports.Objects, candidate, slice.BaseOffset > _log.EndOffset ? _log with { OpenTransactions = [] } : _log, ct);
+                repair.Ports.Objects, candidate, slice.BaseOffset > _log.EndOffset ? _log with { OpenTransactions = [] } : _log, repair.Latch, ct);
         }
         catch (Exception e) when (e is SegmentFormatException or ObjectNotFoundException)
         {

@@ -1,3 +1,4 @@
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Repair;
@@ -13,7 +14,8 @@ public sealed class Rebuild(Action<IReadOnlyList<UnknownPartition>> addPartition
     /// <returns>What does not come back.</returns>
     public async Task<List<RebuildLoss>> RunAsync(Guid clusterId, BrokerPorts ports, CancellationToken ct)
     {
-        await MetadataRepair.RunAsync(clusterId, ports, MetadataRepair.SlicesInMemoryMax, this, ct);
+        // No engine runs, so a broken invariant only ends the rebuild.
+        await MetadataRepair.RunAsync(clusterId, ports, MetadataRepair.SlicesInMemoryMax, this, new FailureLatch(), ct);
         return [.. _losses.OrderBy(loss => loss.Place, StringComparer.Ordinal)];
     }
 

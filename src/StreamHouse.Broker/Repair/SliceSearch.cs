@@ -128,7 +128,7 @@ internal sealed class SliceSearch(MetadataRepair repair, Dictionary<TopicPartiti
         _found.Remove(partition.Lease.Partition);
         _slices -= partition.Slices.Count;
         Postponed.Add(partition.Lease.Partition, partition.Lease);
-        Invariant.Check(_slices >= 0 && _found.Count > 0, "A search keeps a partition, so that the repair ends.");
+        Invariant.Check(_slices >= 0 && _found.Count > 0, "A search keeps a partition, so that the repair ends.", repair.Latch);
     }
 
     private async Task ReportStrangersAsync(CancellationToken ct)

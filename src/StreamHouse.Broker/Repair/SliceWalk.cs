@@ -25,9 +25,11 @@ internal sealed class SliceWalk
     /// <param name="objects">The store.</param>
     /// <param name="found">The slice.</param>
     /// <param name="before">The end of the log, and the transactions that are open there.</param>
+    /// <param name="latch">The latch of the engine.</param>
     /// <param name="ct">Cancels the reads.</param>
     /// <exception cref="SegmentFormatException">The slice is damaged.</exception>
-    public static async Task<SliceTransactions> RunAsync(IObjectStore objects, FoundSlice found, Lease before, CancellationToken ct)
+    public static async Task<SliceTransactions> RunAsync(
+        IObjectStore objects, FoundSlice found, Lease before, FailureLatch latch, CancellationToken ct)
     {
         SliceWalk walk = new(before);
         SegmentSlice slice = found.Slice;
@@ -42,7 +44,7 @@ internal sealed class SliceWalk
                 throw Damaged(slice);
             }
             int walked = walk.AddWholeBatches(buffer.AsSpan(0, length), slice);
-            Invariant.Check(walked <= length, "A walk stays within the bytes that it has read.");
+            Invariant.Check(walked <= length, "A walk stays within the bytes that it has read.", latch);
             crc = Crc32C.Append(crc, buffer.AsSpan(0, walked));
             done += walked;
             wanted = walked > 0 ? PieceBytes : SizeOfLargeBatch(buffer.AsSpan(0, length), slice, slice.Length - done);

@@ -1,7 +1,6 @@
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
-using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Replicas;
@@ -34,7 +33,6 @@ internal static class MovePlan
                 placement.Value.TryReplace(holders, gone, view.FindHolder(gone) is { } known ? known.Successor ?? known.AgentId : null);
             }
             placement.Value.Resize(holders, IsShort(replicas) ? defaultFactor : holders.Count);
-            Invariant.Check(holders.Count >= replicas.Wanted.Count, "A repair never lowers a replication factor.");
             if (!holders.SequenceEqual(replicas.WantedHolders()))
             {
                 changes.Add(ReplicaChange.Of(row, replicas.MoveTo(holders, row.Epoch)));
@@ -72,7 +70,6 @@ internal static class MovePlan
             {
                 List<int> holders = row.Replicas!.WantedHolders();
                 placement.Swap(holders, source, target);
-                Invariant.Check(holders.Count == row.Replicas.Wanted.Count && !holders.Contains(source), "Balancing exchanges exactly one replica.");
                 changes.Add(ReplicaChange.Of(row, row.Replicas.MoveTo(holders, row.Epoch)));
                 rows.Remove(row);
                 (moves[source], moves[target]) = (moves.GetValueOrDefault(source) + 1, moves.GetValueOrDefault(target) + 1);

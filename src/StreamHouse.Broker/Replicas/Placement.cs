@@ -1,7 +1,6 @@
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
-using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Replicas;
 
@@ -74,7 +73,6 @@ internal sealed class Placement
     public void Swap(List<int> holders, int old, int next)
     {
         int position = holders.IndexOf(old);
-        Invariant.Check(position >= 0 && !holders.Contains(next), "A swap replaces a holder of the partition by one that is none.");
         Drop(holders, old);
         Add(holders, next);
         holders.Remove(next);

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Replicas;
 
@@ -10,7 +11,8 @@ namespace StreamHouse.Broker.Replicas;
 /// do no harm, because a change names the revision that it replaces. One caller at a time.
 /// </summary>
 internal sealed partial class ReplicaPlanner(
-    IReplicaStore store, ClusterFollower cluster, ReplicaRules rules, QuorumOptions options, Func<Task> announce, TimeProvider clock, ILogger logger)
+    IReplicaStore store, ClusterFollower cluster, ReplicaRules rules, QuorumOptions options, Func<Task> announce, TimeProvider clock, ILogger logger,
+    FailureLatch latch)
 {
     private Dictionary<int, (bool Runs, long Since)> _seen = [];
     private (long Version, int Overdue, bool Balances, int Factor) _planned;
@@ -44,6 +46,10 @@ internal sealed partial class ReplicaPlanner(
         }
         if (changes.Count > 0)
         {
+            Invariant.Check(changes.TrueForAll(static c => c.Replicas.HasDistinctHolders()), "A planned move leads to distinct holders.", latch);
+            Invariant.Check(
+                !changes.Exists(c => c.Replicas.Wanted.Count < view.FindLease(c.Partition)?.Replicas?.Wanted.Count),
+                "Neither repair nor balancing lowers a replication factor.", latch);
             await store.ChangeReplicasAsync(changes, ct);
             await cluster.ReadAsync();
             await announce();

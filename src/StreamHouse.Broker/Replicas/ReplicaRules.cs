@@ -2,6 +2,7 @@ using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Replicas;
@@ -9,7 +10,7 @@ namespace StreamHouse.Broker.Replicas;
 /// <summary>Checks the factors and the lists of servers that clients ask for, and places new partitions. Thread-safe.</summary>
 /// <param name="clusterSize">See <see cref="BrokerPorts.ClusterSize"/>.</param>
 internal sealed class ReplicaRules(
-    ClusterFollower cluster, QuorumOptions options, Func<(int Nodes, int Copies, string? Older)>? clusterSize, TimeProvider clock)
+    ClusterFollower cluster, QuorumOptions options, Func<(int Nodes, int Copies, string? Older)>? clusterSize, TimeProvider clock, FailureLatch latch)
 {
     private static readonly TimeSpan HoldersWait = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(50);
@@ -115,11 +116,18 @@ internal sealed class ReplicaRules(
         return problem is null ? view : throw new BrokerException(BrokerErrorCode.InvalidConfig, problem);
     }
 
+    private ReplicaSet Found(List<int> holders)
+    {
+        var replicas = ReplicaSet.Found(holders);
+        Invariant.Check(replicas.HasDistinctHolders(), "A group is founded by distinct holders.", latch);
+        return replicas;
+    }
+
     private List<ReplicaSet> Place(ClusterView view, int partitions, int? factor)
     {
         Placement placement = new(view);
         int count = factor ?? DefaultFactor(view);
-        return [.. Enumerable.Range(0, partitions).Select(_ => ReplicaSet.Found(placement.Place(count)) with { HasDefaultFactor = factor is null })];
+        return [.. Enumerable.Range(0, partitions).Select(_ => Found(placement.Place(count)) with { HasDefaultFactor = factor is null })];
     }
 
     private List<ReplicaSet> Pin(ClusterView view, int partitions, IReadOnlyList<IReadOnlyList<int>> lists, int? factor)
@@ -132,6 +140,6 @@ internal sealed class ReplicaRules(
         factor ??= holders[0].Count;
         return holders.Exists(list => list.Count != factor) ? throw Invalid($"All partitions of the topic need {factor} replicas.")
             : holders.Exists(list => list.TrueForAll(h => view.FindServerOf(h) is null)) ? throw Invalid("A list names only stopped servers.")
-            : holders.ConvertAll(list => ReplicaSet.Found(list) with { IsPinned = true });
+            : holders.ConvertAll(list => Found(list) with { IsPinned = true });
     }
 }

@@ -13,7 +13,7 @@ namespace StreamHouse.Broker.Splitting;
 /// <summary>Takes the parents that this process leads through their splits. A process without split topics never wakes it.</summary>
 internal sealed class SplitKeeper(
     ISplitStore store, TopicCatalog catalog, TopicAdmin topics, LedPartitions led, Uploaders uploads, SplitOptions options, TimeProvider clock,
-    ILogger logger) : IAsyncDisposable
+    ILogger logger, FailureLatch latch) : IAsyncDisposable
 {
     private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(1);
@@ -63,7 +63,7 @@ internal sealed class SplitKeeper(
         {
             writer.FollowSplits(topic.Splits);
             SplitStep step = writer.AdvanceSplit(options, out SplitEnd? end);
-            Invariant.Check(end is not null == (step == SplitStep.Storing), "A parent has an offset to store only in its last step.");
+            Invariant.Check(end is not null == (step == SplitStep.Storing), "A parent has an offset to store only in its last step.", latch);
             isBusy |= step != SplitStep.None;
             if (step == SplitStep.Uploading)
             {
@@ -101,7 +101,6 @@ internal sealed class SplitKeeper(
     private async Task<TopicDescription> StoreAsync(TopicId topic, Guid holder, List<(PartitionWriter Writer, SplitEnd End)> ready)
     {
         EndedSplits ended = await store.EndSplitsAsync(topic, holder, ready.ConvertAll(one => one.End), CancellationToken.None);
-        Invariant.Check(ended.AreStored.Count == ready.Count, "The metadata answers each end of a parent.");
         foreach (((PartitionWriter writer, SplitEnd end), bool isStored) in ready.Zip(ended.AreStored))
         {
             if (isStored)

@@ -42,7 +42,7 @@ public sealed class UpgradeTests
             nodes.StartAsync("a"), nodes.StartAsync("b"), nodes.StartAsync("c", (options, ports) => new(options with { Schema = 26 }, ports)));
         await nodes.StopAsync("c");
         ClusterFollower cluster = new(nodes["a"].Metadata.Store, TimeProvider.System);
-        ReplicaRules rules = new(cluster, new(), nodes["a"].MeasureCluster, new ManualTimeProvider());
+        ReplicaRules rules = new(cluster, new(), nodes["a"].MeasureCluster, new ManualTimeProvider(), new());
 
         await rules.AwaitHoldersAsync(durability: null, factor: null, CancellationToken.None).WaitAsync(Eventually.Limit);
         Should.Throw<BrokerException>(() => rules.PlaceTopic(1, new(Factor: 3))).Message.ShouldStartWith("Server 'c' has a version without");

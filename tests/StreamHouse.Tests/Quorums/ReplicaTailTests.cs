@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Quorums;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Records;
 
 namespace StreamHouse.Tests.Quorums;
@@ -18,7 +19,7 @@ public sealed class ReplicaTailTests
     [Fact]
     public void A_gap_another_epoch_and_a_late_opening_are_skipped()
     {
-        ReplicaTail tail = new();
+        ReplicaTail tail = new(new FailureLatch());
         TailEntry[] log = [Open(2, 10), Batch(2, 10), Batch(2, 12), Batch(1, 11), Batch(3, 11), Open(2, 11), Open(1, 0), Batch(2, 11)];
 
         log.Select((entry, i) => tail.TryApply(i + 1, entry)).ToList().ShouldBe([true, true, false, false, false, false, false, true]);
@@ -31,14 +32,14 @@ public sealed class ReplicaTailTests
     public void Each_snapshot_and_the_entries_after_it_give_the_same_tail()
     {
         TailEntry[] log = [Open(1, 0), Batch(1, 0), Batch(1, 1), Batch(1, 2), Open(2, 1), Batch(2, 3), Tiered(2), Tiered(4), Open(3, 9), Batch(3, 9)];
-        ReplicaTail tail = new();
+        ReplicaTail tail = new(new FailureLatch());
         List<long> snapshots = [];
         for (int applied = 1; applied <= log.Length; applied++)
         {
             tail.TryApply(applied, log[applied - 1]);
             if (tail.TryTakeSnapshot(out long index, out ReadOnlyMemory<byte> snapshot))
             {
-                ReplicaTail restored = new();
+                ReplicaTail restored = new(new FailureLatch());
                 restored.Restore(snapshot);
                 for (long next = index + 1; next <= applied; next++)
                 {

@@ -195,9 +195,9 @@ public sealed class RepairTests : IAsyncLifetime
         Guid cluster = await ClusterAsync();
 
         _rig.Metadata.LosesReplyOf = nameof(IRepairStore.AdoptAsync);
-        await Should.ThrowAsync<MetadataUnavailableException>(() => MetadataRepair.RunAsync(cluster, ports, slicesMax: 1, Ct));
+        await Should.ThrowAsync<MetadataUnavailableException>(() => MetadataRepair.RunAsync(cluster, ports, slicesMax: 1, new(), Ct));
         (await _rig.Store.ListLeasesAsync(Ct)).Sum(l => l.EndOffset).ShouldBeInRange(1, 11);
-        await MetadataRepair.RunAsync(cluster, ports, slicesMax: 1, Ct);
+        await MetadataRepair.RunAsync(cluster, ports, slicesMax: 1, new(), Ct);
 
         (await _rig.Store.ListLeasesAsync(Ct)).Select(l => l.EndOffset).ShouldBe([4, 4, 4]);
     }
