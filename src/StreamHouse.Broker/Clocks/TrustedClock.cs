@@ -40,6 +40,9 @@ internal sealed class TrustedClock(TimeProvider machine) : TimeProvider
         return AskOthers(own) is { } other ? Later(own, other) : own;
     }
 
+    /// <summary>How far the wall clock is ahead of the majority. Zero if it is not, or if that is unknown.</summary>
+    public TimeSpan ReadLead() => machine.GetUtcNow() - Majority?.Invoke() is { Ticks: > 0 } lead ? lead : TimeSpan.Zero;
+
     /// <summary>The time by which data may expire. Both this clock and the majority have reached it. Null while nothing may.</summary>
     public DateTimeOffset? ReadForExpiry()
     {

@@ -15,6 +15,7 @@ internal sealed class LogProbe(TieredReader tiered, BufferPool buffers, int deco
     private const int ProbeBytes = 256 << 10;
     private const int FetchBytesMax = 15 << 20;
     private static readonly TimeSpan FetchWait = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan FollowerWait = TimeSpan.FromSeconds(3);
 
     public int DecompressedBytesMax => decompressedBytesMax;
 
@@ -31,20 +32,21 @@ internal sealed class LogProbe(TieredReader tiered, BufferPool buffers, int deco
 
     /// <summary>Finds the last visible record of a led partition. Null if it has none.</summary>
     /// <exception cref="BrokerException">The partition cannot be read.</exception>
-    public async Task<Fingerprint?> FindLastAsync(PartitionWriter writer, CancellationToken ct)
-    {
-        PartitionStatus log = writer.Describe();
-        Fingerprint? last = null;
+    public Task<Fingerprint?> FindLastAsync(PartitionWriter writer, CancellationToken ct) =>
+        FindLastAsync(writer.Describe(), (from, look) => LookAsync(writer, from, look, ct));
 
-        // Markers and gaps may follow the record.
-        for (long from = log.HighWatermark, step = 1; last is null && from > log.LogStartOffset; step *= 4)
+    /// <summary>Does the same wherever the partition's leader is.</summary>
+    /// <exception cref="BrokerException">The partition cannot be read up to its end.</exception>
+    public Task<Fingerprint?> FindLastAsync(IPartitions partitions, PartitionStatus log, CancellationToken ct) => FindLastAsync(
+        log,
+        async (from, look) =>
         {
-            from = Math.Max(log.LogStartOffset, log.HighWatermark - step);
-            last = await LookAsync(writer, from, bytes => Fingerprint.OfLast(bytes.Span, log.HighWatermark, decompressedBytesMax), ct);
-        }
-        Invariant.Check(!(last?.Offset >= log.HighWatermark), "A fingerprint is of a visible record.", Latch);
-        return last;
-    }
+            FetchRequest request = new([new FetchPartition(log.Partition, from, ProbeBytes)], 1, ProbeBytes, FollowerWait) { ReadsAsFollower = true };
+            using FetchResult read = await partitions.FetchAsync(request, ct);
+            return read.Partitions[0] is { Error: BrokerErrorCode.None } fetch && fetch.HighWatermark < log.HighWatermark
+                ? throw new BrokerException(BrokerErrorCode.TimedOut, "This server does not see the last records yet.")
+                : Look(read.Partitions[0], look);
+        });
 
     /// <summary>Looks for a record that was once durable in a led partition.</summary>
     /// <exception cref="BrokerException">The partition cannot be read.</exception>
@@ -55,6 +57,19 @@ internal sealed class LogProbe(TieredReader tiered, BufferPool buffers, int deco
 
     /// <summary>Looks for a record in the source of each follower. A follower without an answer is told why it waits.</summary>
     public async Task<Likeness[]> CompareAsync(IRemoteBroker broker, IReadOnlyList<(Follower Follower, Fingerprint Print)> asked, CancellationToken ct)
+    {
+        (Likeness[] found, string?[] problems) = await AskAsync(broker, [.. asked.Select(a => (a.Follower.Target, a.Print))], ct);
+        foreach (int i in Enumerable.Range(0, asked.Count).Where(i => found[i] == Likeness.Unanswered))
+        {
+            asked[i].Follower.Stall(
+                MirrorState.Waiting, problems[i] ?? $"The source does not show offset {asked[i].Print.Offset}, which it has shown before.");
+        }
+        return found;
+    }
+
+    /// <summary>Looks for a record in each of some partitions of a source. A problem says why the source has refused.</summary>
+    public async Task<(Likeness[] Found, string?[] Problems)> AskAsync(
+        IRemoteBroker broker, IReadOnlyList<(RemoteRead Target, Fingerprint Print)> asked, CancellationToken ct)
     {
         Invariant.Check(asked.All(static one => one.Print.Offset >= 0), "A fingerprint has the offset of a record.", Latch);
         var found = new Likeness[asked.Count];
@@ -82,20 +97,35 @@ internal sealed class LogProbe(TieredReader tiered, BufferPool buffers, int deco
         {
             found[i] = start.Offset > asked[i].Print.Offset ? Likeness.Removed : Likeness.Shorter;
         }
-        foreach (int i in Enumerable.Range(0, asked.Count).Where(i => found[i] == Likeness.Unanswered))
-        {
-            asked[i].Follower.Stall(
-                MirrorState.Waiting, problems[i] ?? $"The source does not show offset {asked[i].Print.Offset}, which it has shown before.");
-        }
-        return found;
+        return (found, problems);
 
-        RemoteRead ReadOf(int i) => asked[i].Follower.Target with { Offset = asked[i].Print.Offset, BytesMax = ProbeBytes };
+        RemoteRead ReadOf(int i) => asked[i].Target with { Offset = asked[i].Print.Offset, BytesMax = ProbeBytes };
+    }
+
+    private async Task<Fingerprint?> FindLastAsync(
+        PartitionStatus log, Func<long, Func<ReadOnlyMemory<byte>, Fingerprint?>, Task<Fingerprint?>> lookAt)
+    {
+        Fingerprint? last = null;
+
+        // Markers and gaps may follow the record.
+        for (long from = log.HighWatermark, step = 1; last is null && from > log.LogStartOffset; step *= 4)
+        {
+            from = Math.Max(log.LogStartOffset, log.HighWatermark - step);
+            last = await lookAt(from, bytes => Fingerprint.OfLast(bytes.Span, log.HighWatermark, decompressedBytesMax));
+        }
+        Invariant.Check(!(last?.Offset >= log.HighWatermark), "A fingerprint is of a visible record.", Latch);
+        return last;
     }
 
     private async Task<T> LookAsync<T>(PartitionWriter writer, long offset, Func<ReadOnlyMemory<byte>, T> look, CancellationToken ct)
     {
         PartitionFetch fetch = await ReadAsync(writer, offset, ProbeBytes, ct);
         using FetchResult read = new([fetch]);
+        return Look(fetch, look);
+    }
+
+    private static T Look<T>(PartitionFetch fetch, Func<ReadOnlyMemory<byte>, T> look)
+    {
         if (fetch.Error != BrokerErrorCode.None)
         {
             throw new BrokerException(fetch.Error, fetch.Message ?? "The partition cannot be read.");

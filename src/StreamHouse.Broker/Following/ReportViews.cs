@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Clocks;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Mirrors;
 
@@ -9,6 +10,13 @@ internal static class ReportViews
     // An idle partition hears from its source once in each long fetch.
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(1.5);
     private static readonly TimeSpan SilenceMin = TimeSpan.FromSeconds(15);
+
+    /// <summary>Moves the times of stored reports to this server's clock. If that is ahead of the others, all reports would look old.</summary>
+    public static IEnumerable<LinkReport> OnOwnClock(IEnumerable<LinkReport> stored, TimeProvider clock)
+    {
+        TimeSpan lead = TrustedClock.Of(clock).ReadLead();
+        return stored.Select(report => report with { CompleteAt = report.CompleteAt + lead, ReportedAt = report.ReportedAt + lead });
+    }
 
     /// <param name="report">The report.</param>
     /// <param name="now">The time.</param>

@@ -4,7 +4,7 @@ using StreamHouse.Contracts.Groups;
 namespace StreamHouse.Broker.Groups;
 
 /// <summary>Tells from the metadata what a group reads. So any server knows it, whichever coordinates the group.</summary>
-internal static class StoredReaders
+public static class StoredReaders
 {
     /// <summary>An empty group has this in place of its partition epochs, if its last members were those of Kafka Streams.</summary>
     public static ReadOnlySpan<byte> StreamsMark => "stream"u8;

@@ -60,6 +60,20 @@ internal sealed record MirrorSource(string ClusterId, RemoteTopic Topic, IReadOn
         return cut;
     }
 
+    /// <summary>Finds the partitions in which the source neither shows a record nor has cleaned it up.</summary>
+    public async Task<List<int>> FindLackingAsync(
+        IRemoteLog remote, LogProbe probe, IEnumerable<(int Partition, Fingerprint Print)> records, CancellationToken ct)
+    {
+        List<int> lacking = [];
+        foreach (IGrouping<int, (int Partition, Fingerprint Print)> led in records.GroupBy(r => Topic.Leaders[r.Partition].Broker))
+        {
+            using IRemoteBroker broker = await ConnectAsync(remote, led.Key, ct);
+            (Likeness[] found, _) = await probe.AskAsync(broker, [.. led.Select(r => (At(r.Partition, 0), r.Print))], ct);
+            lacking.AddRange(led.Where((_, i) => found[i] is not (Likeness.Same or Likeness.Removed)).Select(r => r.Partition));
+        }
+        return lacking;
+    }
+
     /// <exception cref="BrokerException">The source has no such topic.</exception>
     public static async Task<MirrorSource> ReadAsync(IRemoteLog remote, string name, CancellationToken ct)
     {

@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Following;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Links;
@@ -43,7 +44,7 @@ internal sealed class MirrorRestarts(
                 .Where(p => p.State == MirrorState.Diverged).Select(p => p.Partition),
 
             // A mirror that is paused or has stopped does not notice a restore at its source.
-            .. isOther ? [] : await source.FindCutAsync(remote, await ReadCopiedAsync(topic.Id, ct), ct),
+            .. isOther ? [] : await FindDivergedAsync(topic.Id, remote, source, ct),
         ];
         List<KeptOffsets> kept =
         [
@@ -106,15 +107,39 @@ internal sealed class MirrorRestarts(
         return (await ReplaceAsync(topic, request, source, kept, prepare, ct), stray);
     }
 
-    private async Task<List<(long End, int Epoch)>> ReadCopiedAsync(TopicId topic, CancellationToken ct)
+    private async Task<HashSet<int>> FindDivergedAsync(TopicId topic, IRemoteLog remote, MirrorSource source, CancellationToken ct)
     {
         IReadOnlyList<PartitionStatus> logs = await partitions.ReadAsync(topic, ct);
         ILookup<TopicPartition, SourceEpoch> epochs = (await services.Metadata.ReadLinkProgressAsync(topic, ct)).Epochs.ToLookup(e => e.Partition);
-        return
-        [
-            .. logs.Select(
-                log => (log.HighWatermark, epochs[log.Partition].Where(e => e.FromOffset < log.HighWatermark).Max(e => (int?)e.Epoch) ?? -1)),
-        ];
+        HashSet<int> diverged = await source.FindCutAsync(remote, [.. logs.Select(log => (log.HighWatermark, LastEpochOf(log)))], ct);
+
+        // A source that comes back from a copy gives its new records the epoch and the offsets of the lost ones.
+        List<(int Partition, Fingerprint Print)> records = [];
+        foreach (int[] some in Enumerable.Range(0, Math.Min(logs.Count, source.Topic.Leaders.Count)).Except(diverged).Chunk(16).ToList())
+        {
+            foreach ((int partition, (bool isRead, Fingerprint? last)) in some.Zip(await TaskWaits.AllAsync(some.Select(FindLastAsync))))
+            {
+                diverged.UnionWith(isRead ? [] : [partition]);
+                records.AddRange(last is null ? [] : [(partition, last)]);
+            }
+        }
+        diverged.UnionWith(await source.FindLackingAsync(remote, services.Probe, records, ct));
+        return diverged;
+
+        int LastEpochOf(PartitionStatus log) => epochs[log.Partition].Where(e => e.FromOffset < log.HighWatermark).Max(e => (int?)e.Epoch) ?? -1;
+
+        async Task<(bool IsRead, Fingerprint? Last)> FindLastAsync(int partition)
+        {
+            try
+            {
+                return (true, await services.Probe.FindLastAsync(partitions, logs[partition], ct));
+            }
+            catch (Exception e) when (e is BrokerException or IOException)
+            {
+                // A reset must also replace a copy that cannot be read. Its groups rather repeat records than skip any.
+                return (false, null);
+            }
+        }
     }
 
     // A running member would commit its old position in the new history. Its group would then skip records, and no longer follow the source.

@@ -17,9 +17,8 @@ internal sealed class MirrorViews(LinkServices services, Copiers copiers)
         }
         LinkProgress stored = await services.Metadata.ReadLinkProgressAsync(mirrors is [{ } only] ? only.Topic : null, ct);
         DateTimeOffset now = services.Clock.GetUtcNow();
-        ILookup<TopicPartition, LinkReport> reports =
-            copiers.All.Where(c => !c.IsEnded).Select(c => c.Report with { ReportedAt = now }).Concat(stored.Reports).ToLookup(
-                r => r.Lease.Partition);
+        ILookup<TopicPartition, LinkReport> reports = copiers.All.Where(c => !c.IsEnded).Select(c => c.Report with { ReportedAt = now })
+            .Concat(ReportViews.OnOwnClock(stored.Reports, services.Clock)).ToLookup(r => r.Lease.Partition);
         Dictionary<TopicPartition, PromotedPartition> promoted = stored.Promotions.ToDictionary(p => p.Partition);
         return [.. mirrors.Select(Describe).OfType<MirrorStatus>().OrderBy(m => m.Topic, StringComparer.Ordinal)];
 

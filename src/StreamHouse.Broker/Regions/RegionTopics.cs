@@ -46,8 +46,8 @@ internal sealed class RegionTopics(LinkServices services, RegionRules rules, Sta
         }
         IReadOnlyList<LinkReport> stored = (await services.Metadata.ReadLinkProgressAsync(topics is [{ } only] ? only.Id : null, ct)).Reports;
         DateTimeOffset now = services.Clock.GetUtcNow();
-        ILookup<(TopicPartition, string), LinkReport> reports =
-            _all.Where(f => !f.IsEnded).Select(f => f.Report with { ReportedAt = now }).Concat(stored).ToLookup(r => (r.Lease.Partition, r.Link));
+        ILookup<(TopicPartition, string), LinkReport> reports = _all.Where(f => !f.IsEnded).Select(f => f.Report with { ReportedAt = now })
+            .Concat(ReportViews.OnOwnClock(stored, services.Clock)).ToLookup(r => (r.Lease.Partition, r.Link));
         return [.. topics.SelectMany(topic => topic.Config.Regions.Where(r => r != rules.FindOwn(topic.Config)), Describe)];
 
         RegionStatus Describe(TopicDescription topic, string link)

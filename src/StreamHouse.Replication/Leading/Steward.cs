@@ -33,9 +33,12 @@ internal sealed class Steward(
     public void Wake() => _wake.Set();
 
     /// <summary>Reads the roster, and returns a report of the present state.</summary>
-    public async Task<(GroupStatus Raft, NodesReport Report)> PublishAsync(CancellationToken ct)
+    public async Task<(GroupStatus Raft, NodesReport Report)> PublishAsync(CancellationToken ct) =>
+        await PublishAsync(await file.ReadAsync(RosterSql.Read, ct));
+
+    private async Task<(GroupStatus Raft, NodesReport Report)> PublishAsync(Roster stored)
     {
-        book.Adopt(await file.ReadAsync(RosterSql.Read, ct));
+        book.Adopt(stored);
         GroupStatus raft = await group.GetStatusAsync(CancellationToken.None);
         Roster roster = book.Roster!;
         NodesReport report = new NodesReports(roster, raft, _seats.Plan, repair.Census, rollCall.StatusOf).Describe(book.Options.Name);
@@ -45,7 +48,12 @@ internal sealed class Steward(
 
     private async Task<TimeSpan> StepAsync(CancellationToken ct)
     {
-        (GroupStatus raft, _) = await PublishAsync(ct);
+        (Roster stored, bool isSetBack) = await file.ReadAsync(static s => (RosterSql.Read(s), NewLeaderSql.IsClockSetBack(s)), ct);
+        (GroupStatus raft, _) = await PublishAsync(stored);
+        if (isSetBack)
+        {
+            await sql.WriteAsync(NewLeaderSql.ResetClocks, ct);
+        }
         IReadOnlyDictionary<int, NodeStatus> nodes = rollCall.List();
         WakeRepairAfterChange(nodes);
         if (await _seats.StepAsync(raft, nodes, ct) || await AdvancePhaseAsync(raft, nodes, ct) || await FinishLeavesAsync(nodes, ct)

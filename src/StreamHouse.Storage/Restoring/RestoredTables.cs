@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using StreamHouse.Broker.Checkpoints;
+using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Repair;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Storage.Checkpoints;
@@ -22,9 +23,19 @@ internal static class RestoredTables
         session.Execute("UPDATE agents SET draining = 0");
         session.Execute("UPDATE recovery SET wanted = 0, attempts = 0, due_since = NULL, failure = NULL");
 
+        // Every Kafka Streams application is stopped now. Only its mark still prevents a split of its topics.
+        List<string> streams =
+        [
+            .. GroupSql.List(session).Where(StoredReaders.WasStreams).Select(group => group.Group),
+            .. GroupSql.ListMembers(session, isWanted: null).Where(StoredReaders.IsStreams).Select(members => members.Group.Group),
+        ];
+
         // Offsets expire by these times. Those of an old backup would be gone before their consumers are back.
         session.Execute($"UPDATE consumer_groups SET membership = NULL, partition_epochs = NULL, emptied_at = {session.Dialect.Now}");
         session.Execute($"UPDATE group_offsets SET committed_at = {session.Dialect.Now}");
+        session.ExecuteMany(
+            "UPDATE consumer_groups SET partition_epochs = @mark WHERE group_id = @group", streams, ["@mark", "@group"],
+            static (group, values) => (values[0], values[1]) = (StoredReaders.StreamsMark.ToArray(), group));
 
         // A branch may have been finished and written to since. Its records must count as those of an unknown topic, not of a deleted one.
         RemoveRowsOf(session, "name = ''");

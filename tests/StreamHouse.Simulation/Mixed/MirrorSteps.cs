@@ -5,9 +5,12 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Simulation.Mixed;
 
 /// <summary>What the operator does with the topic's mirror. See docs/operate/lose-a-region.md.</summary>
-internal sealed class MirrorSteps(Stage stage, NodeSteps nodes)
+internal sealed class MirrorSteps(Stage stage)
 {
     private static readonly Func<TopicDescription, Task> Nothing = static _ => Task.CompletedTask;
+    private static readonly TimeSpan Lasting = TimeSpan.FromSeconds(10);
+
+    private TimeSpan? _advisedAt;
 
     /// <summary>Whether the other region is meant to follow the home.</summary>
     public bool Follows { get; private set; }
@@ -46,9 +49,7 @@ internal sealed class MirrorSteps(Stage stage, NodeSteps nodes)
         List<Found> source = await stage.ReadAsync(Home);
         await Away.UntilAsync(async () =>
         {
-            // A server whose clock is ahead takes the reports of the others for old.
             MirrorStatus status = await StatusAsync();
-            await (status.Problem?.Contains("does not report", StringComparison.Ordinal) == true ? nodes.CorrectClocksAsync() : Task.CompletedTask);
             if (!await TendAsync(status) || status.State != MirrorState.Copying || status.LagOffsets > 0)
             {
                 return $"The mirror is {status.State}, and lags by {status.LagOffsets}. {status.Problem}";
@@ -204,10 +205,12 @@ internal sealed class MirrorSteps(Stage stage, NodeSteps nodes)
     // Returns whether the mirror has needed nothing.
     private async Task<bool> TendAsync(MirrorStatus status)
     {
-        if (status.State is not (MirrorState.Paused or MirrorState.Diverged or MirrorState.Behind))
+        _advisedAt = status.Problem?.Contains("If that lasts, reset", StringComparison.Ordinal) == true ? _advisedAt ?? stage.Kernel.Now : null;
+        if (status.State is not (MirrorState.Paused or MirrorState.Diverged or MirrorState.Behind) && !(stage.Kernel.Now - _advisedAt >= Lasting))
         {
             return true;
         }
+        _advisedAt = null;
         stage.Story.Note($"finds the mirror in {Away.Name} {status.State}, and {(status.State == MirrorState.Paused ? "resumes" : "resets")} it");
         await TryAsync(() => status.State == MirrorState.Paused
             ? Away.OrderAsync(broker => broker.Mirrors.ResumeAsync(Stage.Topic, default))

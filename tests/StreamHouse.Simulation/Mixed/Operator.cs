@@ -15,7 +15,7 @@ internal sealed class Operator : IDisposable
     public Operator(Stage stage)
     {
         (_stage, _nodes, _topic, _counters) = (stage, new(stage), new(stage), new(stage));
-        _mirrors = new(stage, _nodes);
+        _mirrors = new(stage);
         _copies = new(stage, _mirrors, _counters);
     }
 

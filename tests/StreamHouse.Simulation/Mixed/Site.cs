@@ -118,15 +118,7 @@ internal sealed class Site(SimRegions all, SimRegion region, IReadOnlySet<Featur
 
     public SimMachine? MachineOf(SimNode node) => Cluster?.Machines.FirstOrDefault(machine => machine.Engine == node);
 
-    /// <summary>A node of a cluster restarts if its clock goes back. As the leader, it would keep the session of a dead node for that long.</summary>
-    public void SetClock(SimNode node, TimeSpan skew)
-    {
-        if (Cluster is not null && skew < Skews.GetValueOrDefault(node))
-        {
-            node.Kill();
-        }
-        Skews[node] = node.Process.Clock.Skew = skew;
-    }
+    public void SetClock(SimNode node, TimeSpan skew) => Skews[node] = node.Process.Clock.Skew = skew;
 
     /// <summary>Stops a server cleanly, and keeps it down.</summary>
     public Task HoldAsync(SimNode node)

@@ -146,6 +146,7 @@ internal static class EnginePatches
         new(RecordUnorderedLimit, "Recorder", "_texts.Add(text.Sql, text);", "_texts.Add(command.CommandText, text);"),
         new(TakeLateBatch, "MetadataDesk", "head.Term != term || head.Number <= _senders.GetValueOrDefault(head.Sender).Number", "false"),
         new(KeepFormerClock, "NewLeaderSql", "ResetClocks(session);", ""),
+        new(KeepFormerClock, "Steward", "NewLeaderSql.IsClockSetBack(s)", "false"),
         new(SnapshotWithoutSync, "MetadataMachine", "SnapshotOf(«tables.Sync()»)", "tables.Applied"),
         new(AcceptSnapshotWithoutFile, "MetadataMachine", "tables.Applied >= IndexOf(snapshot)", "true"),
         new(AcknowledgeFirstCopy, "CopyWrite", "stored >= shape.CopiesMin", "stored >= 1"),

@@ -115,9 +115,9 @@ public sealed class CopiedGroupTests : MirrorRig
         await CommitAsync("local", 8);
         await Mirrors.PauseAsync("t", Ct);
         Source.Partitions = 2;
-        Source.Show(0, 10);
 
-        await Mirrors.ResetAsync("t", _ => Task.CompletedTask, Ct);
+        // The source serves no records to the new mirror.
+        await Mirrors.ResetAsync("t", _ => Task.Run(() => Source.Show(0, 10)), Ct);
         (await OffsetsAsync()).ShouldBe([8, 0]);
 
         await PromoteAsync(Promotion.Forced);

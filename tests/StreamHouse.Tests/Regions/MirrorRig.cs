@@ -39,14 +39,15 @@ public abstract class MirrorRig : IAsyncLifetime
         GC.SuppressFinalize(this);
     }
 
-    private protected static byte[] At(long offset)
+    private protected static byte[] At(long offset, string value = "v")
     {
-        byte[] batch = EngineRig.Batch(["v"]);
+        byte[] batch = EngineRig.Batch([value]);
         RecordBatchStamp.SetOffset(batch, offset, 0);
         return batch;
     }
 
-    private protected void Show(int start, int end) => Source.Show(start, end, [.. Enumerable.Range(start, end - start).Select(offset => At(offset))]);
+    private protected void Show(int start, int end, string value = "v") =>
+        Source.Show(start, end, [.. Enumerable.Range(start, end - start).Select(offset => At(offset, value))]);
 
     private protected void Set(params (string Name, string Value)[] settings) => Source.Settings = settings.ToDictionary();
 

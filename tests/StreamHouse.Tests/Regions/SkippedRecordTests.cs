@@ -26,13 +26,15 @@ public sealed class SkippedRecordTests : MirrorRig
     [InlineData(5, null, 0, 1)]
     [InlineData(20, 5, 0, 1)]
     [InlineData(20, 10, 8, 0)]
-    public async Task Reset_of_a_paused_mirror_asks_whether_the_source_has_another_history(int end, int? epochEnd, long kept, int warnings)
+    [InlineData(20, 20, 0, 1, "other")]
+    public async Task Reset_of_a_paused_mirror_asks_whether_the_source_has_another_history(
+        int end, int? epochEnd, long kept, int warnings, string value = "v")
     {
         await CreateAsync();
         await CommitAsync("local", 8);
         await Mirrors.PauseAsync("t", Ct);
         await Rig.RestartAsync();
-        Show(0, end);
+        Show(0, end, value);
         Source.EpochEnd = epochEnd is { } offset ? new RemoteOffset(offset, Epoch: 0) : null;
 
         MirrorRestart reset = await Mirrors.ResetAsync("t", _ => Task.CompletedTask, Ct);

@@ -1,8 +1,11 @@
+using StreamHouse.Broker.Checkpoints;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records.Partitioning;
+using StreamHouse.Storage.Metadata;
+using StreamHouse.Storage.Restoring;
 
 namespace StreamHouse.Tests.Splits;
 
@@ -98,6 +101,37 @@ public sealed class SplitRefusalTests : SplitRig
         await Rig.CreateTopicAsync("app-counts-changelog");
 
         await RefusedAsync(KeyHash.Murmur2, "Kafka Streams reads it");
+    }
+
+    [Theory]
+    [InlineData("stream", false)]
+    [InlineData("stream", true)]
+    [InlineData("range", false)]
+    public async Task Restored_tables_still_know_Kafka_Streams(string protocol, bool hasStopped)
+    {
+        await Rig.CreateTopicAsync();
+        JoinResult joined = await Broker.Groups.JoinAsync(
+            new JoinRequest
+            {
+                Group = "app", SessionTimeout = TimeSpan.FromMinutes(5), RebalanceTimeout = TimeSpan.FromMinutes(5), ProtocolType = "consumer",
+                Protocols = [new GroupProtocol(protocol, ConsumerProtocol.WriteSubscription(["t"]))],
+            },
+            Ct);
+        MemberIdentity me = new(joined.MemberId, joined.Generation);
+        await Broker.Groups.SyncAsync(new SyncRequest { Group = "app", Member = me }, Ct);
+        await Broker.Groups.CommitOffsetsAsync("app", me, [new OffsetCommit(new(Topic.Id, 0), 0)], Ct);
+        await (hasStopped ? Broker.Groups.LeaveAsync("app", [new LeavingMember(me.MemberId)], Ct).AsTask() : Task.CompletedTask);
+
+        await Rig.RestartAsync(() => ((SqlMetadataStore)Rig.Store).Executor.WriteAsync(
+            session =>
+            {
+                RestoredTables.Prepare(session, new CheckpointIndex(Guid.Empty, "", new(0, 0, 0, 0, false, null), [], []), isFleet: false);
+                return true;
+            },
+            Ct));
+
+        await (protocol == "stream"
+            ? RefusedAsync(KeyHash.Murmur2, "Kafka Streams reads it") : Broker.Splits.SplitAsync(Topic.Id, KeyHash.Murmur2, dryRun: true, Ct));
     }
 
     [Fact]

@@ -7,6 +7,7 @@ namespace StreamHouse.Simulation.Clusters.Runs;
 /// <summary>
 /// The metadata's leader restarts with a clock that is 20 hours ahead, and another node with one that is as far behind. A stop can last that long,
 /// so only the other clocks show the error. Records that are kept for an hour must stay, and a short retention must still work.
+/// At last, the leader's clock is set back while it runs. The session of a dead node must still end.
 /// </summary>
 internal sealed class OneWrongClock : Scenario
 {
@@ -37,6 +38,12 @@ internal sealed class OneWrongClock : Scenario
         await RestartAsync(run, cluster, behind, -Error);
         TimeSpan lag = behind.Process.Clock.GetUtcNow() + Error - behind.Engine!.Broker!.Clock.GetUtcNow();
         Require(lag.Duration() < TimeSpan.FromMinutes(1), $"{behind.Name} stamps records with a time that is {lag} behind.");
+
+        SimMachine leader = cluster.Leader!, dead = cluster.Machines.First(m => m != leader);
+        dead.IsHeld = true;
+        dead.LosePower();
+        leader.Process.Clock.Skew -= Error;
+        await run.UntilAsync(() => cluster.Truth.Scalar("SELECT count(*) FROM sessions") == 2, "the end of a dead node's session");
     }
 
     private static long Count(SimCluster cluster, string condition) => cluster.Truth.Scalar($"SELECT count(*) FROM partition_leases WHERE {condition}")!.Value;
