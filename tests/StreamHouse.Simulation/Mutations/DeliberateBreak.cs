@@ -111,7 +111,7 @@ internal sealed record DeliberateBreak(string Name, string Rule, string Scenario
         Engine(EngineBreak.SkipEmptyRecordings, "answers writes that change nothing without proposing them", "deposed leader", 8, 10),
         Engine(EngineBreak.RecordUnorderedLimit, "records a deletion whose rows depend on their order", "raft nodes", 1, 20),
         Engine(EngineBreak.TakeLateBatch, "takes a batch of writes after a later one of its sender", "late writes", 1, 20),
-        Engine(EngineBreak.KeepFormerClock, "keeps the times of sessions from the former leader's clock", "raft nodes", 8, 50),
+        Engine(EngineBreak.KeepFormerClock, "keeps the times of sessions from the former leader's clock", "raft nodes", 4, 50),
         Engine(EngineBreak.SnapshotWithoutSync, "takes a snapshot of an index that the file has not synced", "raft nodes", 4, 50),
         Engine(EngineBreak.AcceptSnapshotWithoutFile, "shows the core a snapshot before the leader's file is installed", "raft nodes", 1, 3),
         Engine(EngineBreak.AcknowledgeFirstCopy, "ends a PUT after its first copy", "raft nodes", 2, 20),

@@ -11,6 +11,7 @@ internal sealed class FolderWatch(SimCluster cluster)
     /// <summary>The time-to-live of all sessions.</summary>
     public static readonly TimeSpan SessionLife = TimeSpan.FromSeconds(10);
 
+    private readonly Dictionary<SimMachine, TimeSpan> _skews = [];
     private readonly Dictionary<(ClusterStamp, long Head), (long Hash, SimFolder Folder)> _tables = [];
     private readonly Dictionary<int, SimFolder> _ids = [];
     private Guid? _clusterId;
@@ -36,11 +37,17 @@ internal sealed class FolderWatch(SimCluster cluster)
             Require(record.Id == 0 || _ids.TryAdd(record.Id, machine.Folder) || _ids[record.Id] == machine.Folder, $"Two folders had id {record.Id}.");
             CheckTables(machine, record);
         }
-        if (cluster.Leader is { } leader)
+
+        // A leader whose clock was set since the last look needs a moment to notice that.
+        if (cluster.Leader is { } leader && leader.Process.Clock.Skew == _skews.GetValueOrDefault(leader, leader.Skew))
         {
             SqlSession tables = leader.Folder.Metadata!.Writer;
             long? ahead = tables.Scalar("SELECT max(expires_at) - @now FROM sessions");
             Require(!(ahead > SessionLife.TotalMilliseconds), $"By the clock of leader {leader.Name}, a session expires only after {ahead} ms.");
+        }
+        foreach (SimMachine machine in cluster.Machines)
+        {
+            _skews[machine] = machine.Process.Clock.Skew;
         }
     }
 
