@@ -54,7 +54,8 @@ public sealed class ReleaseDataTests(S3Gateway gateway)
         for (int start = 1; start <= 2; start++)
         {
             await using RunningServer server = await storage.StartAsync(
-                Versions.Today, baseline.Features, folder.Path, [.. DataReader.Settings, .. DataReader.RegionSettings(baseline.Features)]);
+                Versions.Today, baseline.Features, folder.Path,
+                [.. DataReader.Settings, .. DataReader.RegionSettings(baseline.Features), "Registry:AlwaysSendsAllFields=true"]);
             baseline.FindBreaks(contents, await DataReader.ReadAsync(server))
                 .ShouldBeKept($"tests/releases/{release}/{contents}.txt at start {start}");
             await DataReader.AppendEverywhereAsync(server);
