@@ -19,6 +19,30 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'streamhouse_disk_wait_seconds{instance="bad"}', values: 0x4 30+60x5 }
+      - { series: 'streamhouse_disk_wait_seconds{instance="good"}', values: 0x4 2x5 }
+      - { series: 'streamhouse_clock_seconds{instance="bad"}', values: 2592000+60x10 }
+      - { series: 'streamhouse_clock_seconds{instance="good"}', values: 3+60x10 }
+    alert_rule_test:
+      - { alertname: StreamHouseDiskHangs, eval_time: 4m, exp_alerts: [] }
+      - alertname: StreamHouseDiskHangs
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: bad }
+            exp_annotations:
+              summary: A write to the disk of bad hangs.
+              runbook: docs/operate/monitoring.md#streamhousediskhangs
+      - { alertname: StreamHouseClockWrong, eval_time: 1m, exp_alerts: [] }
+      - alertname: StreamHouseClockWrong
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: bad }
+            exp_annotations:
+              summary: The clock of bad is wrong by more than a minute.
+              runbook: docs/operate/monitoring.md#streamhouseclockwrong
+
+  - interval: 1m
+    input_series:
       - { series: 'streamhouse_partitions_offline{instance="bad"}', values: 0x4 3x25 }
       - { series: 'streamhouse_partitions_offline{instance="good"}', values: 0 2 0x28 }
     alert_rule_test:
@@ -341,30 +365,6 @@ tests:
             exp_annotations:
               summary: A node refuses copies, because its disk is full.
               runbook: docs/operate/monitoring.md#streamhousenodefull
-
-  - interval: 1m
-    input_series:
-      - { series: 'streamhouse_disk_wait_seconds{instance="bad"}', values: 0x4 30+60x5 }
-      - { series: 'streamhouse_disk_wait_seconds{instance="good"}', values: 0x4 2x5 }
-      - { series: 'streamhouse_clock_seconds{instance="bad"}', values: 2592000+60x10 }
-      - { series: 'streamhouse_clock_seconds{instance="good"}', values: 3+60x10 }
-    alert_rule_test:
-      - { alertname: StreamHouseDiskHangs, eval_time: 4m, exp_alerts: [] }
-      - alertname: StreamHouseDiskHangs
-        eval_time: 5m
-        exp_alerts:
-          - exp_labels: { severity: critical, instance: bad }
-            exp_annotations:
-              summary: A write to the disk of bad hangs.
-              runbook: docs/operate/monitoring.md#streamhousediskhangs
-      - { alertname: StreamHouseClockWrong, eval_time: 1m, exp_alerts: [] }
-      - alertname: StreamHouseClockWrong
-        eval_time: 3m
-        exp_alerts:
-          - exp_labels: { severity: warning, instance: bad }
-            exp_annotations:
-              summary: The clock of bad is wrong by more than a minute.
-              runbook: docs/operate/monitoring.md#streamhouseclockwrong
 
   - interval: 1m
     input_series:

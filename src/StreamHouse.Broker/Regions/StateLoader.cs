@@ -2,7 +2,6 @@ using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Convergence;
 using StreamHouse.Broker.Following;
 using StreamHouse.Broker.Partitions;
-using StreamHouse.Broker.Reading;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
