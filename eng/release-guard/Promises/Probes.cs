@@ -112,6 +112,11 @@ public static class Probes
             return await Command.RunAsync(programs.Server, [.. words[1].Split(' '), "--set", "ShutdownTimeout=1s"]);
         }
         string[] request = words[1].Split(' ', 2);
+        if (request[0] == "/schemas/ids/1" && server.Features.Schemas)
+        {
+            // The server has a link, so it does not count its ids from 1.
+            request[0] = $"/schemas/ids/{JsonNode.Parse(await server.CallAsync("GET", "/subjects/payments-value/versions/1"))!["id"]}";
+        }
         (int status, string body) = await server.SendAsync(words[0], request[0], request.ElementAtOrDefault(1));
         return new CommandResult(status, body, body);
     }
