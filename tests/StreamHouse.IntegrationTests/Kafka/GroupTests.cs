@@ -13,6 +13,7 @@ public sealed class GroupTests
     private readonly AuditLedger _log = new();
 
     [Fact]
+    [Long("It waits for real timeouts.")]
     public async Task Clients_of_five_kinds_share_a_group_and_what_a_killed_one_owned_moves_to_the_others()
     {
         await KafkaTools.RequireAsync();

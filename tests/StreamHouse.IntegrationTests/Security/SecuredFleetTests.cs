@@ -17,6 +17,7 @@ public sealed class SecuredFleetTests(S3Server s3) : IClassFixture<S3Server>
     private static readonly AccessRule[] Describing = [new("User:alice", AccessOperation.Describe, AccessResource.Topic, "t")];
 
     [Fact]
+    [Long("It starts a fleet of its own.")]
     public async Task Changes_reach_all_servers_and_all_events_reach_the_topic_and_outsiders_reach_no_agent()
     {
         await using TestFleet fleet = await TestSite.Busy

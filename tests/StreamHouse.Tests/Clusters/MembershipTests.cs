@@ -107,6 +107,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Long("It waits for real timeouts.")]
     public async Task A_minority_acknowledges_nothing_but_lists_the_nodes_and_stays_alive()
     {
         await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);

@@ -61,6 +61,7 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
 
     // The first attempt may be visible although no standby has it. A retry that finds it must still wait for the standby.
     [Fact]
+    [Long("It waits for real timeouts.")]
     public async Task A_commit_of_unknown_outcome_is_confirmed_only_once_a_standby_has_it()
     {
         await using SqlMetadataStore store = await OpenAsync();

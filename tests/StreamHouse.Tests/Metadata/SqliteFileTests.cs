@@ -37,7 +37,7 @@ public sealed class SqliteFileTests : IDisposable
 
     // Connections that close in any order leave the log in about one round of 150.
     [Fact]
-    [Full]
+    [Long("It repeats a rare race 600 times.")]
     public async Task A_closed_store_leaves_no_write_ahead_log()
     {
         for (int round = 0; round < 600; round++)

@@ -22,7 +22,7 @@ public sealed class GoldenTests
 
     [Theory]
     [InlineData(Platform.Native)]
-    [InlineData(Platform.Portable)]
+    [InlineData(Platform.Portable, Traits = ["tier", "long"])]
     public async Task Responses_are_those_of_Apache_Kafka(Platform platform)
     {
         string? file = Environment.GetEnvironmentVariable("STREAMHOUSE_GOLDEN");
