@@ -75,7 +75,8 @@ internal sealed class MirrorAdmin(
 
         StoredMirror Warn(StoredMirror mirror) => !warns || mirror.Phase == MirrorPhase.Promoted ? mirror : mirror with
         {
-            RecordWarnings = Warnings.Join([warning]), KeepsUnread = keepsUnread,
+            RecordWarnings = Warnings.Join([warning]),
+            KeepsUnread = keepsUnread,
             GroupWarnings = Warnings.Join([.. Warnings.Split(mirror.GroupWarnings), mirror.SyncProblem]),
         };
     }

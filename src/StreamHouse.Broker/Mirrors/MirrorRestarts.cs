@@ -94,7 +94,8 @@ internal sealed class MirrorRestarts(
                 Math.Clamp(FactText.ReadNumber(source.Settings, LinkFacts.PromotedAt) ?? 0, 0, services.Clock.GetUtcNow().ToUnixTimeMilliseconds());
             StoredMirror mirror = factory.Plan(topic.Id, request, source) with
             {
-                Since = DateTimeOffset.FromUnixTimeMilliseconds(promotedAtMs), InheritsOffsets = services.IsUpgraded(),
+                Since = DateTimeOffset.FromUnixTimeMilliseconds(promotedAtMs),
+                InheritsOffsets = services.IsUpgraded(),
             };
             await topics.ApplyAsync(topic.Id, present => TurnAsync(present, mirror, final), ct);
             await services.Book.NoteChangeAsync(ct);

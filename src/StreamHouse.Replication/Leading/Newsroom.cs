@@ -60,7 +60,12 @@ internal sealed class Newsroom(long term, NodeTasks tasks)
 
     private static NodeReport Essence(NodeReport node) => node with
     {
-        EntriesBehind = 0, Copies = 0, CopyBytes = 0, FreeBytes = 0, Progress = "", ScarceObjects = 0,
+        EntriesBehind = 0,
+        Copies = 0,
+        CopyBytes = 0,
+        FreeBytes = 0,
+        Progress = "",
+        ScarceObjects = 0,
         OwedCopies = node.OwedCopies > 0 ? 1 : node.OwedCopies,
     };
 

@@ -62,8 +62,19 @@ internal sealed class CharacterSet
     {
         string? ends = name switch
         {
-            "Lower" => "az", "Upper" => "AZ", "Alpha" => "AZaz", "Digit" => "09", "Alnum" => "09AZaz", "XDigit" => "09AFaf", "ASCII" => "\0\x7f",
-            "Punct" => "!/:@[`{~", "Graph" => "!~", "Print" => " ~", "Blank" => "\t\t  ", "Space" => "\t\r  ", _ => null,
+            "Lower" => "az",
+            "Upper" => "AZ",
+            "Alpha" => "AZaz",
+            "Digit" => "09",
+            "Alnum" => "09AZaz",
+            "XDigit" => "09AFaf",
+            "ASCII" => "\0\x7f",
+            "Punct" => "!/:@[`{~",
+            "Graph" => "!~",
+            "Print" => " ~",
+            "Blank" => "\t\t  ",
+            "Space" => "\t\r  ",
+            _ => null,
         };
         CharacterSet? set = ends is null ? null : new([.. ends.Chunk(2).Select(pair => ((int)pair[0], (int)pair[1]))]);
         return isNegated ? set?.Invert() : set;

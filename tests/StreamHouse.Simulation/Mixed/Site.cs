@@ -103,14 +103,19 @@ internal sealed class Site(SimRegions all, SimRegion region, IReadOnlySet<Featur
         int repairRate = features.Overlaps([Feature.Replace, Feature.Grow]) ? 64 << 20 : 8 << 10;
         machine.Options = machine.Options with
         {
-            Name = node.Name, Tick = TimeSpan.FromMilliseconds(100), RepairBytesPerSecond = repairRate,
-            ScanInterval = TimeSpan.FromMinutes(1), SnapshotAfterBytes = 256 << 10,
+            Name = node.Name,
+            Tick = TimeSpan.FromMilliseconds(100),
+            RepairBytesPerSecond = repairRate,
+            ScanInterval = TimeSpan.FromMinutes(1),
+            SnapshotAfterBytes = 256 << 10,
         };
         node.Ended = machine.Kill;
         node.Join = async () => await machine.TryJoinAsync() is { } joined ? (joined.Metadata.Store, joined.Objects, joined.NeedsRepair) : null;
         node.AddPorts = ports => AddPorts(node, ports) with
         {
-            Replicas = machine.CreateReplicaHost(machine.Options.Tick), ClusterSize = machine.Node!.MeasureCluster, Nodes = machine.Node.Admin,
+            Replicas = machine.CreateReplicaHost(machine.Options.Tick),
+            ClusterSize = machine.Node!.MeasureCluster,
+            Nodes = machine.Node.Admin,
             Exports = new TableExports(machine.Node.ReadOwnFileAsync, key: null, ports.Clock) { LeadsMetadata = () => machine.Node.LeadsMetadata },
         };
         return node;

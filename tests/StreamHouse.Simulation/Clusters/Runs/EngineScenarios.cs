@@ -26,7 +26,9 @@ internal sealed class RaftEngines : Scenario
             machine.Engine.Join = async () => await machine.TryJoinAsync() is { } node ? (node.Metadata.Store, node.Objects, node.NeedsRepair) : null;
             machine.Engine.AddPorts = ports => ports with
             {
-                Replicas = machine.CreateReplicaHost(machine.Options.Tick), ClusterSize = machine.Node!.MeasureCluster, Nodes = machine.Node.Admin,
+                Replicas = machine.CreateReplicaHost(machine.Options.Tick),
+                ClusterSize = machine.Node!.MeasureCluster,
+                Nodes = machine.Node.Admin,
                 MetadataWriteDuration = () => machine.Folder.ReportedWriteDuration,
             };
         }
