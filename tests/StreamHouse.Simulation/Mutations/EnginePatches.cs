@@ -240,6 +240,7 @@ internal static class EnginePatches
         new(ForwardOnlyOwn, "RegionFollower", "«»long position = Position;", "Mutant.SourceReplica = _reached.Owner.Source;"),
         new(ForwardOnlyOwn, "MergeState", "«»KeyState mine =", "if (theirs.Last.Replica != Mutant.SourceReplica) { return true; }"),
         new(CommitPositionEarly, "RegionPeer", "follower.Writer.WaitForDurableAsync()", "Task.CompletedTask"),
+        new(CommitPositionEarly, "PositionCheck", "print == follower.OwnPrint", "true"),
         new(MergeBeforeLoad, "StateLoader", "offset < «log.HighWatermark»;", "log.TieredEndOffset"),
         new(ExpireUnseenTombstone, "CompactionPass", "writer.TombstoneFence", "long.MaxValue"),
         new(ReuseReplicaId, "CutSql", "MirrorSql.EndReplicas(session, topic: null);", ""),
