@@ -62,6 +62,9 @@ public sealed class RaftNode
     /// <summary>The last entry that it knows to be committed.</summary>
     public long CommitIndex => _replica.Log.Commit;
 
+    /// <summary>The last entry on this replica's disk.</summary>
+    public long SyncedIndex => _replica.Log.Writes.SyncedIndex;
+
     /// <summary>The last entry that the host has reported as applied.</summary>
     public long AppliedIndex => _replica.Log.Applied;
 

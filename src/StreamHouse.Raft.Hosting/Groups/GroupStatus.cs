@@ -13,6 +13,11 @@ public sealed record GroupStatus(Role Role, long Term, long AppliedIndex, IReadO
     /// <summary>The term of the last entry.</summary>
     internal long LastTerm { get; init; }
 
+    internal long CommitIndex { get; init; }
+
+    /// <summary>The last entry on this node's disk.</summary>
+    internal long SyncedIndex { get; init; }
+
     /// <summary>On a leader, the last entry that each other member has synced.</summary>
     internal IReadOnlyDictionary<NodeId, long> Matches { get; init; } = System.Collections.Immutable.ImmutableDictionary<NodeId, long>.Empty;
 

@@ -226,6 +226,8 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
         {
             LastIndex = node.LastIndex,
             LastTerm = node.Entries.Span is [.., Entry last] ? last.Term : node.Snapshot.Term,
+            CommitIndex = node.CommitIndex,
+            SyncedIndex = node.SyncedIndex,
             IsJoint = members.IsJoint,
         };
         return node.Role != Role.Leader ? status : status with

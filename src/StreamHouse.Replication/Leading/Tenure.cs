@@ -16,6 +16,7 @@ internal sealed record LeaderParts(RaftGroup Group, ReplicatedTables Tables, Ros
 /// <summary>One leadership of this node. It answers the calls to the leader, and runs the leader's loops until its tasks stop. Thread-safe.</summary>
 internal sealed class Tenure
 {
+    private readonly LeaderParts _parts;
     private readonly MetadataDesk _metadata;
     private readonly RollCall _rollCall;
     private readonly NodeDesk _nodes;
@@ -25,7 +26,7 @@ internal sealed class Tenure
 
     private Tenure(long term, RaftSqlExecutor sql, LeaderParts parts, NodeTasks tasks)
     {
-        (Term, Sql, Tasks) = (term, sql, tasks);
+        (Term, Sql, Tasks, _parts) = (term, sql, tasks, parts);
         _metadata = new(sql, term, tasks.Clock);
         _rollCall = new(parts.Book, tasks.Clock);
         _nodes = new(sql, parts.Greeter, _rollCall, tasks);
@@ -73,13 +74,15 @@ internal sealed class Tenure
         _ => Replies.Of(await ListAsync(ct)),
     };
 
-    private Task<ClusterNews> HearAsync(NodeSignal signal, CancellationToken ct)
+    private async Task<ClusterNews> HearAsync(NodeSignal signal, CancellationToken ct)
     {
         if (_rollCall.Hear(signal))
         {
             _steward.Wake();
         }
-        return _news.WaitAsync(signal, ct);
+        ClusterNews news = await _news.WaitAsync(signal, ct);
+        _parts.Book.Kept.Learn(_parts.Book.Id, await _parts.Group.GetStatusAsync(CancellationToken.None));
+        return news with { Kept = _parts.Book.Kept.Copy() };
     }
 
     private async Task<PooledBytes> ChangeAsync<T>(Task<T> change, CancellationToken ct)

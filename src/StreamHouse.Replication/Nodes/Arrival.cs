@@ -56,9 +56,9 @@ internal sealed class Arrival(NodeParts node, Func<string, CancellationToken, Ta
     }
 
     /// <summary>For a folder with a cluster. It asks once, and never waits for an answer, because all nodes may be starting.</summary>
-    /// <returns>The pasts of the nodes that serve.</returns>
+    /// <returns>The cards of the nodes that serve. Each has a past.</returns>
     /// <exception cref="NodeRefusedException">The folder is a copy, or belongs elsewhere.</exception>
-    public async Task<NodePast[]> CheckFolderAsync(CancellationToken ct)
+    public async Task<NodeCard[]> CheckFolderAsync(CancellationToken ct)
     {
         Greeted[] others = [.. (await node.Greeter.GreetAllAsync(ct)).Where(g => g.Card?.Run != _book.Run)];
         if (others.FirstOrDefault(g => g.Card is { Id: not 0 } card && card.Cluster.Id == _book.Cluster.Id && card.Id == _book.Id) is { } twin)
@@ -79,7 +79,7 @@ internal sealed class Arrival(NodeParts node, Func<string, CancellationToken, Ta
             node.Tasks.Logger.Suspicious($"{difference} This is expected only while a rolling restart changes the setting.");
         }
         _book.CheckOwnEntry();
-        return [.. others.Where(g => g.Card?.Cluster == _book.Cluster).Select(g => g.Card!.Past).OfType<NodePast>()];
+        return [.. others.Select(g => g.Card).OfType<NodeCard>().Where(card => card.Cluster == _book.Cluster && card.Past is not null)];
     }
 
     private static void ThrowIfSecretIsWrong(Greeted[] others)

@@ -2,6 +2,7 @@ using System.Net;
 using StreamHouse.Broker.Async;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Raft;
 using StreamHouse.Raft.Hosting;
 using StreamHouse.Raft.Hosting.Groups;
@@ -48,7 +49,7 @@ internal sealed class MetadataReplica : IAsyncDisposable
     public Tenure? Tenure => _tenure is { Tasks.Stopping.IsCancellationRequested: false } tenure && tenure.Term == Volatile.Read(ref _leadsTerm) ? tenure : null;
 
     /// <exception cref="NodeRefusedException">The log or the file is damaged or missing, or contradicts the pasts of the others.</exception>
-    public static async Task<MetadataReplica> OpenAsync(NodeParts node, INodeFolder folder, NodePast[] others, CancellationToken ct)
+    public static async Task<MetadataReplica> OpenAsync(NodeParts node, INodeFolder folder, NodeCard[] others, CancellationToken ct)
     {
         RosterBook book = node.Book;
         if (book.Record.HasLog && !folder.HasLog)
@@ -65,12 +66,14 @@ internal sealed class MetadataReplica : IAsyncDisposable
             // The leader could replace these tables by an image, without a look at them.
             if (others.Length > 0 && tables.Applied > 0
                 && await tables.File.ReadAsync(session => Landmark.Read(session, book.Cluster.Generation), ct) is var end
-                && Array.Exists(others, past => past.Contradicts(end, book.Record.Past)))
+                && Array.Exists(others, other => other.Past!.Contradicts(end, book.Record.Past)))
             {
                 throw book.Condemn(Verdicts.Contradicted, NodeRefusedException.ChooseHistory);
             }
             replica = new(node, await RaftHost.StartAsync(OptionsOf(node), folder.OpenLog(), node.Ports.Raft!, ct), tables);
             book.Change(record => record.HasLog ? record : record with { HasLog = true });
+            replica.AddGroup();
+            await replica.RefuseShortenedLogAsync(others);
             replica.Start();
             return replica;
         }
@@ -177,10 +180,25 @@ internal sealed class MetadataReplica : IAsyncDisposable
         FindName = id => node.Book.Roster?.Find(id)?.Name,
     };
 
-    private void Start()
+    private void AddGroup()
     {
         MetadataMachine machine = new(Tables, _images, new ImageFetcher(Tables, _node.Calls, _book.Id, _tasks), OnLeadershipChanged);
         Group = _host.AddGroup(MetadataMachine.Group, [], machine);
+    }
+
+    // A copy from the folder's last run has all its starts. Its vote could elect a stale node before the leader can tell it what it lacks.
+    private async Task RefuseShortenedLogAsync(NodeCard[] others)
+    {
+        Invariant.Check(_peers.Count == 0, "A log is checked before it can vote.");
+        long lastIndex = (await GetStatusAsync()).LastIndex;
+        if (Array.Find(others, other => other.Kept?.GetValueOrDefault(_book.Id) > lastIndex) is { } witness)
+        {
+            throw _book.Condemn(Verdicts.Shortened(_book.Id, lastIndex, witness));
+        }
+    }
+
+    private void Start()
+    {
         _book.Changed += FollowRoster;
         FollowRoster();
         _tasks.Repeat("leadership", _changed, FollowLeadershipAsync);

@@ -41,6 +41,7 @@ internal sealed class NodeReporter(NodeParts node, MetadataReplica? replica)
         };
         ClusterNews news = await node.Leader.AskAsync<ClusterNews>(Report, signal, ct);
         node.MajorityTime.Hear(news.MajorityTime);
+        book.Kept.Learn(news.Kept);
         if (news is { Roster: { } roster, Report: { } report })
         {
             book.News = report;

@@ -45,7 +45,7 @@ internal sealed class NodeStart(NodeParts node, Action<MetadataReplica> opened)
     private async Task TakePartAsync(INodeFolder folder, Arrival arrival, CancellationToken ct)
     {
         await FinishStageAsync(folder, ct);
-        NodePast[] others = [];
+        NodeCard[] others = [];
         if (_book.Cluster.IsKnown)
         {
             // The number of this start must be durable before the leader learns it.

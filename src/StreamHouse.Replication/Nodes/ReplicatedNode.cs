@@ -173,7 +173,8 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
     private async Task<PooledBytes> GreetAsync(NodeCard other)
     {
         _book.Hear(other);
-        NodeCard card = _book.Describe() with { Past = other.Id == 0 && _book is { HasEntered: true, Id: not 0 } ? _book.Record.Past : null };
+        bool isWitness = other.Id == 0 && _book is { HasEntered: true, Id: not 0 };
+        NodeCard card = _book.Describe() with { Past = isWitness ? _book.Record.Past : null };
         if (_replica is { } replica && !Failed.IsCompleted)
         {
             if (other.IsFarewell && other.Cluster == _book.Cluster)
@@ -182,8 +183,9 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
             }
             GroupStatus raft = await replica.GetStatusAsync();
             card = card with { LeadsTerm = replica.Tenure?.Term ?? 0, LastTerm = raft.LastTerm, LastIndex = raft.LastIndex };
+            _book.Kept.Learn(_book.Id, raft);
         }
-        return Replies.Of(card);
+        return Replies.Of(isWitness ? card with { Kept = _book.Kept.Copy() } : card);
     }
 
     private Task<PooledBytes> Dispatch(string call, Envelope request, CancellationToken ct)

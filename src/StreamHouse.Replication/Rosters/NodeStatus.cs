@@ -32,6 +32,9 @@ internal sealed record ClusterNews(long Term, long Number, Roster? Roster, Nodes
 {
     /// <summary>The time that the clocks of most live nodes have reached. Null while the leader hears too few, and from an older program.</summary>
     public DateTimeOffset? MajorityTime { get; init; }
+
+    /// <summary>See <see cref="KeptEntries"/>. Null from an older program.</summary>
+    public IReadOnlyDictionary<int, long>? Kept { get; init; }
 }
 
 /// <summary>A node as the leader sees it.</summary>

@@ -42,6 +42,8 @@ internal sealed class RosterBook(NodeOptions options, INodeFolder? folder, NodeR
     /// <summary>The leader's last report.</summary>
     public NodesReport News { get; set; } = new(null, []);
 
+    public KeptEntries Kept { get; } = new();
+
     /// <summary>Completes when this node has left the cluster while it ran.</summary>
     public Task Left => _left.Task;
 
@@ -244,6 +246,10 @@ internal static class Verdicts
 
     public static string Outrun(RosterEntry node) =>
         $"This folder is a copy or an old backup of node {node.Id} ('{node.Name}'): another folder has run as that node since, at {node.Address}.";
+
+    public static string Shortened(int id, long lastIndex, NodeCard witness) =>
+        $"This folder is a copy or an old backup of node {id}: its log ends at entry {lastIndex}, "
+        + $"but node '{witness.Name}' knows that it has synced entry {witness.Kept![id]}.";
 
     public static string Twin(RosterEntry node) =>
         $"This folder is a copy of node {node.Id} ('{node.Name}'), which is running at {node.Address}. Two folders must never share an id.";

@@ -14,6 +14,8 @@ internal sealed class NodesFromCopies : Scenario
     public override async Task RunAsync(SimRun run)
     {
         await RestartCopyAsync(run);
+        await ShortenAsync(run, isLeader: true);
+        await ShortenAsync(run, isLeader: false);
         await OutvoteAsync(run, hasRestarted: false);
         await OutvoteAsync(run, hasRestarted: true);
         await OutvoteAsync(run, hasRestarted: false, isPlanned: true);
@@ -36,6 +38,23 @@ internal sealed class NodesFromCopies : Scenario
         }
         await RequireRefusalAsync(run, copied, "a copy or an old backup");
         cluster.Machines.ToList().ForEach(m => m.Kill());
+    }
+
+    // The copy has all starts of its folder. It must not vote for the stale node while the third one runs.
+    private static async Task ShortenAsync(SimRun run, bool isLeader)
+    {
+        using SimCluster cluster = await StartAsync(run);
+        SimMachine[] machines = [.. cluster.Machines.OrderBy(m => m == cluster.Leader != isLeader)];
+        (SimMachine copied, SimMachine stale, SimMachine whole) = (machines[0], machines[1], machines[2]);
+        Action restore = Snapshot(copied);
+        stale.Kill();
+        await run.Kernel.DelayAsync(TimeSpan.FromSeconds(3));
+        restore();
+        stale.Start();
+        copied.Start();
+        await RequireRefusalAsync(run, copied, "knows that it has synced");
+        await run.UntilAsync(() => stale.Serves && whole.Serves && cluster.Leader is not null, "a majority of the two others");
+        Array.ForEach(machines, m => m.Kill());
     }
 
     private static async Task OutvoteAsync(SimRun run, bool hasRestarted, bool isPlanned = false)
