@@ -13,7 +13,7 @@ public sealed class ClusterFaultTests(ITestOutputHelper output)
     public async Task Idempotent_and_transactional_producers_lose_nothing()
     {
         await KafkaTools.RequireAsync();
-        int rounds = Tier.IsLong ? 100 : 3;
+        const int rounds = 100;
         string seed = $"{AuditSeed.Next()}";
         string driver = AppContext.BaseDirectory.Replace("tests/StreamHouse.IntegrationTests", "eng/fault-client", StringComparison.Ordinal);
         output.WriteLine($"Seed {seed}.");

@@ -11,7 +11,7 @@ internal sealed record RunnerOptions
         """
         usage: ./simulate.sh [--seeds A..B] [--scenario NAME] [--minutes M] [--jobs J] [--trace FILE] [--no-shrink] [--break NAME]
           --seeds A..B     seeds to run, both included (1..200)
-          --scenario NAME  only this scenario: single, cluster, "many producers", moves, "absent metadata" (each seed runs all of them)
+          --scenario NAME  only this scenario, such as single or mixed. Scenarios/AllScenarios.cs has all, and those that run by default
           --minutes M      stop after M minutes, having begun no further seed
           --jobs J         seeds at a time (1)
           --trace FILE     write the whole trace of one seed
