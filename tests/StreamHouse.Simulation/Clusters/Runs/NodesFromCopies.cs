@@ -19,6 +19,7 @@ internal sealed class NodesFromCopies : Scenario
         await OutvoteAsync(run, hasRestarted: false);
         await OutvoteAsync(run, hasRestarted: true);
         await OutvoteAsync(run, hasRestarted: false, isPlanned: true);
+        await RecoverAsync(run);
     }
 
     // The copy starts so often that its counter passes that of the lost run.
@@ -95,6 +96,30 @@ internal sealed class NodesFromCopies : Scenario
             () => stale.Node!.Admin.Current.Nodes.Any(n => n.Name == whole.Name && n.Progress.Contains("only in its folder", StringComparison.Ordinal)),
             "a report of the loss");
         Array.ForEach(machines, m => m.Kill());
+    }
+
+    // After a recovery, a log may be shorter than a node of the old generation remembers. But it is no copy.
+    private static async Task RecoverAsync(SimRun run)
+    {
+        using SimCluster cluster = await StartAsync(run);
+        (SimMachine survivor, SimMachine follower, SimMachine running) = (cluster.Machines[0], cluster.Machines[1], cluster.Add());
+        running.Start();
+        await run.UntilAsync(() => running.Serves, "a fourth node");
+        await run.Kernel.DelayAsync(TimeSpan.FromSeconds(2));
+        cluster.Machines.Where(m => m != running).ToList().ForEach(m => m.LosePower());
+        await survivor.RecoverAsync();
+
+        // The fourth node first hears of the recovery from a former voter, which has set its log aside.
+        cluster.Wires.Isolate(running, TimeSpan.FromMinutes(1));
+        survivor.Start();
+        follower.Start();
+        await run.UntilAsync(() => follower.Failure is not null, "the news of the recovery");
+        survivor.Kill();
+        cluster.Wires.Heal();
+        follower.Start();
+        await run.UntilAsync(() => follower.Failure is not null || follower.Node?.Inside.Replica is not null, "a start after the recovery");
+        Require(follower.Failure is null, $"{follower.Name} was refused after a recovery: {follower.Failure?.Message}");
+        cluster.Machines.ToList().ForEach(m => m.Kill());
     }
 
     private static async Task<SimCluster> StartAsync(SimRun run)
