@@ -185,7 +185,9 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
             card = card with { LeadsTerm = replica.Tenure?.Term ?? 0, LastTerm = raft.LastTerm, LastIndex = raft.LastIndex };
             _book.Kept.Learn(_book.Id, raft);
         }
-        return Replies.Of(isWitness ? card with { Kept = _book.Kept.Copy() } : card);
+
+        // A node that has heard of a recovery names the new generation, but knows only the logs of the old one.
+        return Replies.Of(isWitness && _book.Record.Stage == FolderStage.Ready ? card with { Kept = _book.Kept.Copy() } : card);
     }
 
     private Task<PooledBytes> Dispatch(string call, Envelope request, CancellationToken ct)

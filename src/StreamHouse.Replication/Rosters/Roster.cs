@@ -89,7 +89,7 @@ internal sealed record NodeCard(string Name, Guid Run)
     /// <summary>Null unless the leader has accepted this process, and the receiver has not checked its own folder yet.</summary>
     public NodePast? Past { get; init; }
 
-    /// <summary>See <see cref="KeptEntries"/>. Null whenever <see cref="Past"/> is, and from an older program.</summary>
+    /// <summary>See <see cref="KeptEntries"/>. Null whenever <see cref="Past"/> is, from an outdated node, and from an older program.</summary>
     public IReadOnlyDictionary<int, long>? Kept { get; init; }
 
     /// <summary>Its node id, if it stops because the others lack a part of its history. Otherwise 0.</summary>
