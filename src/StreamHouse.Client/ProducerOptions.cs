@@ -21,7 +21,8 @@ public sealed record ProducerOptions
     public int BatchBytesMax { get; init; } = 1_000_000;
 
     /// <summary>
-    /// How long records gather while an earlier batch of their partition is in flight. With none in flight they are sent at once. Default 100 ms.
+    /// How long records gather while an earlier batch of their partition is in flight. With none in flight they are sent at once, or under
+    /// load together with the other partitions within a millisecond. Zero sends each record at once. Default 100 ms.
     /// </summary>
     public TimeSpan Linger { get; init; } = TimeSpan.FromMilliseconds(100);
 

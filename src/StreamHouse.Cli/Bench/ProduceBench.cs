@@ -58,7 +58,8 @@ internal sealed class ProduceBench(ProduceBenchRequest request, BenchMeter meter
             }
             else
             {
-                await SendAllAsync(producer, ct);
+                // Its pauses would block a thread of the pool, which the producer needs for its responses.
+                await Task.Factory.StartNew(() => SendAll(producer, ct), ct, TaskCreationOptions.LongRunning, TaskScheduler.Default);
             }
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
@@ -68,7 +69,7 @@ internal sealed class ProduceBench(ProduceBenchRequest request, BenchMeter meter
         await producer.FlushAsync(CancellationToken.None);
     }
 
-    private async Task SendAllAsync(Producer producer, CancellationToken ct)
+    private void SendAll(Producer producer, CancellationToken ct)
     {
         SendPace pace = new(request.Rate);
 
@@ -98,7 +99,7 @@ internal sealed class ProduceBench(ProduceBenchRequest request, BenchMeter meter
                 request.Topic, default, ValueOf(i), timestamp: timestamp, partition: request.Partitions[at], ct: ct);
             if (!taken.IsCompletedSuccessfully)
             {
-                await taken;
+                taken.AsTask().GetAwaiter().GetResult();
             }
         }
     }

@@ -6,8 +6,9 @@ namespace StreamHouse.Client.Producers;
 
 /// <summary>
 /// Batches the records of one partition and sends the batches in order. With nothing in flight it sends a record at once. Otherwise records gather
-/// until the batch is full, has lingered, or a response arrives. After a failure it waits until nothing is in flight, then resends the failed batches
-/// in their old order with their old sequences (see <see cref="PartitionRecovery"/>).
+/// until the batch is full, has lingered, or a response arrives. Under load, such a batch also waits for the next of the <see cref="SendRounds"/>.
+/// After a failure it waits until nothing is in flight, then resends the failed batches in their old order with their old sequences (see
+/// <see cref="PartitionRecovery"/>).
 /// </summary>
 internal sealed partial class PartitionProducer
 {
@@ -23,6 +24,7 @@ internal sealed partial class PartitionProducer
     private bool _isObserving;
     private bool _isLingering;
     private bool _isRecovering;
+    private bool _waitsForRound;
 
     public PartitionProducer(ProducerCore core, TopicProducer topic, int partition, ProducerIdentity identity)
     {
@@ -62,6 +64,18 @@ internal sealed partial class PartitionProducer
         }
         Do(work);
         return true;
+    }
+
+    /// <summary>Sends the batch that has waited for this round.</summary>
+    public void SendRound()
+    {
+        PartitionWork work = default;
+        lock (_gate)
+        {
+            _waitsForRound = false;
+            SendLocked(ref work, isRound: true);
+        }
+        Do(work);
     }
 
     /// <summary>Sends all buffered records without lingering, and lists the unfinished batches.</summary>
@@ -189,7 +203,7 @@ internal sealed partial class PartitionProducer
         }
     }
 
-    private void SendLocked(ref PartitionWork work)
+    private void SendLocked(ref PartitionWork work, bool isRound = false)
     {
         if (!_isRecovering && _sent.HasMovedKeys)
         {
@@ -202,7 +216,8 @@ internal sealed partial class PartitionProducer
         {
             work.StartsRecovery = _isRecovering = true;
         }
-        while (!_isRecovering && !_sequence.IsBroken && _sent.HasRoom && _waiting.TryTake(mayLinger: _sent.IsIdle, out ProducerBatch? batch))
+        while (!_isRecovering && !_sequence.IsBroken && _sent.HasRoom
+            && _waiting.TryTake(mayLinger: _sent.IsIdle && (isRound || !JoinsRoundLocked()), out ProducerBatch? batch))
         {
             StartLocked(batch, ref work);
         }
@@ -211,6 +226,10 @@ internal sealed partial class PartitionProducer
             TrySettleLocked();
         }
     }
+
+    // Only a batch that could linger waits for a round.
+    private bool JoinsRoundLocked() =>
+        _waiting.Lingering is { } open && open == _waiting.First && (_waitsForRound = _waitsForRound || _topic.Rounds.TryJoin(this));
 
     private void StartLocked(ProducerBatch batch, ref PartitionWork work)
     {

@@ -36,6 +36,8 @@ internal sealed partial class TopicProducer(ProducerCore core, string name)
     /// <summary>The topic's name.</summary>
     public string Name { get; } = name;
 
+    public SendRounds Rounds { get; } = new(core.Clock, core.Closing);
+
     /// <summary>Appends a record if that is possible without waiting. Its bytes are copied.</summary>
     public bool TryAppend(in NewRecord record, int? partition)
     {
@@ -139,7 +141,8 @@ internal sealed partial class TopicProducer(ProducerCore core, string name)
         bool isAppended = partition is null || record.Key.IsNull
             ? target.TryAppend(record, routing, out closed)
             : target.TryAppend(record with { IsPlaced = true }, routing, out closed);
-        if (closed)
+        bool hasSentRound = Rounds.NoteRecord();
+        if (closed || hasSentRound)
         {
             OnBatchClosed(isSticky);
         }

@@ -1,0 +1,141 @@
+using StreamHouse.Client;
+using StreamHouse.Client.Producers;
+
+namespace StreamHouse.Tests.Client;
+
+public sealed class SendRoundsTests
+{
+    private const int Partitions = 4;
+    private static readonly TimeSpan Gap = SendRounds.Interval / 40;
+
+    private readonly List<Task<RecordMetadata>> _sends = [];
+    private ProducerRig _rig = new(partitions: Partitions);
+
+    [Fact]
+    public void Under_load_each_partition_sends_once_in_a_round() => _rig.RunWarm(() =>
+    {
+        BeginRounds();
+
+        Send(400, Gap);
+
+        _rig.Cluster.Sent.Count.ShouldBeInRange(9 * Partitions, 10 * Partitions);
+        _rig.Cluster.Sent.Chunk(Partitions).ShouldAllBe(round => round.DistinctBy(batch => batch.Partition).Count() == Partitions);
+        ShouldDeliverAllInOrder();
+    });
+
+    [Fact]
+    public void A_light_load_sends_each_record_at_once() => _rig.RunWarm(() =>
+    {
+        Send(100, SendRounds.Interval / (SendRounds.LoadMin / 2));
+
+        _rig.Cluster.Sent.Count.ShouldBe(100);
+    });
+
+    [Fact]
+    public void A_partition_without_a_response_delays_no_other() => _rig.RunWarm(() =>
+    {
+        BeginRounds();
+
+        Send(400, Gap, silent: 0);
+
+        _rig.Cluster.Sent.Count(batch => batch.Partition == 0).ShouldBe(1);
+        _rig.Cluster.Sent.Count(batch => batch.Partition == 1).ShouldBeInRange(9, 10);
+    });
+
+    [Fact]
+    public void The_last_records_leave_without_a_further_one() => _rig.RunWarm(() =>
+    {
+        BeginRounds();
+        Send(1, TimeSpan.Zero);
+        _rig.Cluster.Sent.ShouldBeEmpty();
+
+        _rig.Time.Advance(2 * SendRounds.WaitMax);
+        _rig.AcceptHeld();
+
+        _sends.ShouldAllBe(send => send.IsCompletedSuccessfully);
+    });
+
+    [Fact]
+    public void A_flush_does_not_wait_for_a_round() => _rig.RunWarm(() =>
+    {
+        BeginRounds();
+        Send(1, TimeSpan.Zero);
+
+        _ = _rig.Producer.FlushAsync();
+        _rig.Time.Settle();
+        _rig.AcceptHeld();
+
+        _sends.ShouldAllBe(send => send.IsCompletedSuccessfully);
+    });
+
+    [Theory]
+    [InlineData(1, 100)]
+    [InlineData(1000, 0)]
+    public void Full_batches_and_those_without_linger_do_not_wait_for_a_round(int recordsMax, int lingerMs)
+    {
+        _rig = new(new ProducerOptions { BatchRecordsMax = recordsMax, Linger = TimeSpan.FromMilliseconds(lingerMs) }, Partitions);
+        _rig.RunWarm(() =>
+        {
+            Send(400, Gap);
+
+            _rig.Cluster.Sent.Count.ShouldBe(400);
+        });
+    }
+
+    [Fact]
+    public void Senders_that_wait_for_their_acknowledgements_lose_little_time() => _rig.RunWarm(() =>
+    {
+        const int Turns = 4000;
+        TimeSpan roundTrip = SendRounds.Interval / 2;
+        DateTimeOffset began = _rig.Time.Now;
+        for (int turn = 0; turn < Turns; turn++)
+        {
+            Task all = Task.WhenAll(Enumerable.Range(0, 16).Select(i => _rig.Send("x", partition: i % Partitions)).ToList());
+            do
+            {
+                _rig.Time.Advance(roundTrip);
+                _rig.AcceptHeld();
+            }
+            while (!all.IsCompleted);
+        }
+
+        (_rig.Time.Now - began).ShouldBeLessThan(1.05 * Turns * roundTrip);
+    });
+
+    [Fact]
+    public void Records_without_a_key_move_on_after_each_round() => _rig.RunWarm(() =>
+    {
+        BeginRounds();
+
+        Send(4000, Gap, isPlaced: false);
+
+        _rig.Cluster.Sent.Select(batch => batch.Partition).Distinct().Count().ShouldBe(Partitions);
+    });
+
+    private void BeginRounds()
+    {
+        Send(100, Gap);
+        _rig.Cluster.Sent.Clear();
+    }
+
+    private void Send(int count, TimeSpan gap, int silent = -1, bool isPlaced = true)
+    {
+        for (int i = 0; i < count; i++)
+        {
+            _sends.Add(_rig.Send($"{_sends.Count}", partition: isPlaced ? _sends.Count % Partitions : null));
+            _rig.Cluster.Held.FindAll(batch => batch.Partition != silent).ForEach(batch => batch.Accept());
+            _rig.Time.Advance(gap);
+        }
+    }
+
+    private void ShouldDeliverAllInOrder()
+    {
+        _rig.Cluster.Holds = false;
+        _rig.Time.Await(Task.WhenAll(_sends));
+        for (int partition = 1; partition < Partitions; partition++)
+        {
+            _rig.Cluster.Partition(ProducerRig.Topic, partition).Values
+                .ShouldBe(Enumerable.Range(0, _sends.Count).Where(i => i % Partitions == partition).Select(i => $"{i}"));
+        }
+    }
+}
