@@ -45,6 +45,8 @@ internal sealed class LogBypass(
     private bool _isStopped;
     private long _movedAt;
 
+    public bool IsOpen => Volatile.Read(ref _isOpen);
+
     /// <summary>Decides whether a partition begins to bypass the log with a batch. If so, it must call <see cref="Leave"/> later.</summary>
     public bool TryEnter(BypassedBatches partition, int batchBytes)
     {

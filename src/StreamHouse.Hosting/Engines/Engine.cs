@@ -188,6 +188,7 @@ internal sealed class Engine : IAsyncDisposable
         undo.Add(new MonitoringLoops(broker.Monitor, metrics, folder, settings, clock, loops).DisposeAsync);
         undo.Add(clock.CreateTimer(static b => ((LocalBroker)b!).FreeIdleMemory(), broker, IdleInterval, IdleInterval).DisposeAsync);
         stores.FillReserve?.Invoke();
+        (stores.Objects as FolderObjectStore)?.Turns.AreUploadsAwaited = broker.AreUploadsAwaited;
         return new Engine(undo)
         {
             Broker = broker,

@@ -3,8 +3,8 @@ using StreamHouse.Contracts.Buffers;
 namespace StreamHouse.Storage.Files;
 
 /// <summary>
-/// Lets a node log go first on the disk that it shares with objects. A sync waits for all that the disk has taken before it. So while the log syncs
-/// small frames in quick succession, long transfers take short steps with pauses. Thread-safe.
+/// Lets a node log go first on the disk that it shares with objects. A sync waits for all that the disk has taken before it. So while the log is in
+/// use, long transfers take short steps with pauses. Thread-safe.
 /// </summary>
 public sealed class DiskTurns(TimeProvider clock)
 {
@@ -14,28 +14,24 @@ public sealed class DiskTurns(TimeProvider clock)
     private const int Lead = 3;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(1);
-
-    // Shorter than the delay of the empty frames of an idle log.
-    private static readonly TimeSpan Succession = TimeSpan.FromMilliseconds(3);
+    private static readonly TimeSpan InUseFor = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Memory = TimeSpan.FromMilliseconds(20);
 
     private readonly Lock _lock = new();
     private long? _syncedAt;
-    private long _busyAt;
-    private int _run;
     private double _bytesPerPause;
+
+    /// <summary>Tells whether appends wait for uploads. Pauses would then slow the intake, and with it the uploads again.</summary>
+    public Func<bool> AreUploadsAwaited { get; set; } = static () => false;
 
     /// <summary>Notes a write that the log has synced.</summary>
     internal void NoteSync(int bytes)
     {
-        const int RunMin = 8;
         long now = clock.GetTimestamp();
         lock (_lock)
         {
-            TimeSpan since = _syncedAt is { } at ? clock.GetElapsedTime(at, now) : TimeSpan.MaxValue;
-            (_syncedAt, _run) = (now, since < Succession ? Math.Min(_run + 1, RunMin) : 0);
-            _busyAt = _run == RunMin ? now : _busyAt;
-            _bytesPerPause = (_bytesPerPause * Math.Max(0, 1 - (since / Memory))) + (bytes * (Pause / Memory));
+            TimeSpan since = _syncedAt is { } at ? clock.GetElapsedTime(at, now) : Memory;
+            (_syncedAt, _bytesPerPause) = (now, (_bytesPerPause * Math.Max(0, 1 - (since / Memory))) + (bytes * (Pause / Memory)));
         }
     }
 
@@ -45,12 +41,12 @@ public sealed class DiskTurns(TimeProvider clock)
         double bytes;
         lock (_lock)
         {
-            bool isBusy = _busyAt != 0 && clock.GetElapsedTime(_busyAt) < Memory;
-            bytes = isBusy ? Math.Max(StepBytesMin, Lead * _bytesPerPause) : double.MaxValue;
+            bool isInUse = _syncedAt is { } at && clock.GetElapsedTime(at) < InUseFor;
+            bytes = isInUse ? Math.Max(StepBytesMin, Lead * _bytesPerPause) : double.MaxValue;
         }
 
         // A log with that much data needs throughput more than a low latency.
-        if (bytes > 8 * StepBytesMin)
+        if (bytes > 8 * StepBytesMin || AreUploadsAwaited())
         {
             return wanted;
         }

@@ -47,6 +47,17 @@ public sealed class LogBypassTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_open_bypass_waits_for_uploads_so_that_they_take_no_pauses()
+    {
+        _rig.Broker.AreUploadsAwaited().ShouldBeFalse();
+
+        _ = await BypassAsync();
+
+        _rig.Broker.AreUploadsAwaited().ShouldBeTrue();
+        _rig.Objects.Open();
+    }
+
+    [Fact]
     public async Task A_small_batch_follows_its_partition_and_leaves_no_gap_after_a_crash()
     {
         _ = await BypassAsync();

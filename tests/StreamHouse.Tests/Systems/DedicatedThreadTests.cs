@@ -70,8 +70,9 @@ public sealed class DedicatedThreadTests
     [InlineData(4 << 10, 1, 128, 128)]
     [InlineData(100 << 10, 1, 280, 300)]
     [InlineData(1 << 20, 1, 1024, 1024)]
-    [InlineData(4 << 10, 5, 1024, 1024)]
-    public void Objects_take_short_steps_only_while_the_log_syncs_small_frames_in_quick_succession(int frame, int everyMs, int kibMin, int kibMax)
+    [InlineData(16 << 10, 3, 128, 128)]
+    [InlineData(16 << 10, 900, 128, 128)]
+    public void Objects_take_short_steps_only_while_the_log_syncs_small_frames(int frame, int everyMs, int kibMin, int kibMax)
     {
         ManualTimeProvider clock = new();
         DiskTurns turns = new(clock);
@@ -84,6 +85,15 @@ public sealed class DedicatedThreadTests
         turns.WaitForStep(1 << 20).ShouldBeInRange(kibMin << 10, kibMax << 10);
 
         clock.Advance(TimeSpan.FromSeconds(1));
+        turns.WaitForStep(1 << 20).ShouldBe(1 << 20);
+    }
+
+    [Fact]
+    public void Objects_take_full_steps_while_appends_wait_for_them()
+    {
+        DiskTurns turns = new(new ManualTimeProvider()) { AreUploadsAwaited = () => true };
+        turns.NoteSync(4 << 10);
+
         turns.WaitForStep(1 << 20).ShouldBe(1 << 20);
     }
 }
