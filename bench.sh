@@ -1,9 +1,21 @@
 #!/usr/bin/env bash
-# Measures the server and, in turn with it, its peers; prints a table. Takes about two minutes a round on a quiet machine.
-#   ./bench.sh [--only PART | --against CHECKOUT... [--only GROUP,...]] [ROUNDS]
-# ROUNDS are 3 by default. The tables show median, minimum and maximum. Each part is a file in bench/. The first two run by default.
-#   native     with StreamHouse's client
-#   kafka      with librdkafka
+# Measures one server, and prints a table. That takes about ten minutes on a quiet machine, and needs gcc and Python.
+#   ./bench.sh [--against CHECKOUT...] [--only GROUP,...] [ROUNDS]
+#   ./bench.sh --only PART [ROUNDS]
+# ROUNDS are 3 by default. --against measures the servers of other checkouts in turn with this one, and compares each row with the best of them.
+# Each checkout needs 2 GB of disk. BENCH_REPORT names a file that gets the table so far after each round. The first three groups run by default.
+#   throughput writing and reading, with the requests of Java's client
+#   latency    one record at a time, and steady rates
+#   dotnet     StreamHouse's client
+#   coordinating  transactions, offsets and the creation of partitions
+#   idle       idle consumers, many connections, and the metadata of many partitions
+#   tls        one record at a time with TLS
+#   confluent  StreamHouse's client beside Confluent.Kafka
+#   tail       a producer's p99 beside background work; needs kcat
+#   growth     the cost of ten times the partitions, connections, groups and objects
+#   disk       a long write alone
+#   bucket     reading from an S3 server
+# Each part is a file in bench/. Its table shows median, minimum and maximum.
 #   fleet      how several servers move partitions
 #   api        the way through an API server
 #   merging    producers and consumers with and without merging
@@ -20,8 +32,6 @@
 #   raft       StreamHouse.Raft.Hosting beside etcd and DotNext; ten rounds take about five minutes
 #   cluster    a Raft cluster beside etcd and a fleet
 #   quorum     quorum topics beside JetStream and etcd; bench/quorum.sh says how to choose its rows
-#   tail       a producer's p99 beside background work; needs kcat
-#   growth     the cost of ten times the partitions, connections, groups and objects
 #   console    the first page of the web console, and the cost of an open tab
 #   everyday   typed handlers beside Confluent.Kafka, and imports of two sizes
 #   checkpoints  a million rows beside pg_dump and pg_restore, and a branch beside a copy
@@ -29,13 +39,9 @@
 #   regions    mirrors and active-active topics beside a librdkafka loop and JetStream; bench/regions.sh says what it needs
 #   split      a split under 20,000 records/s of librdkafka, beside CreatePartitions; ten rounds take about four minutes
 #   registry   look-ups of schemas, the checks of produced records, and the memory of 100,000 versions; needs wrk
-# --against measures the servers of other checkouts in turn with this one, and compares each row with the best of them.
-# The groups of its rows are requests, writing, reading, coordinating, idle, tls and dotnet. It needs 3 GB of disk for each checkout.
-# The groups disk (a long write alone) and bucket (reading from an S3 server) run only on request.
-# BENCH_REPORT names a file that gets the table so far after each round of --against.
 set -euo pipefail
 cd "$(dirname "$0")"
-parts=(native kafka) rounds=3 others=() only=
+rounds=3 others=() only=
 usage() { sed -n '2,/^set /s/^# //p' "$0" >&2; exit 2; }
 while [ $# -gt 0 ]; do
   case $1 in
@@ -47,16 +53,13 @@ while [ $# -gt 0 ]; do
   shift
 done
 
-if [ ${#others[@]} -gt 0 ] || [[ $only =~ ^(tail|growth|disk|bucket)$ ]]; then
-  exec bench/against.sh "$rounds" "$only" "${others[@]}"
-fi
 case $only in
-  '') ;;
-  native | kafka | fleet | api | merging | compaction | scaling | puts | telemetry | rights | zones | txn | raft | cluster | console | search)
-    parts=("$only") ;;
-  balance | quorum | everyday | checkpoints | backups | cold | regions | split | registry) parts=("$only") ;;
-  *) usage ;;
+  fleet | api | merging | compaction | scaling | puts | telemetry | rights | zones | txn | cluster | console | search) ;;
+  balance | quorum | everyday | checkpoints | backups | cold | regions | split | registry | raft) ;;
+  *)
+    [[ $only, =~ ^(,|((throughput|latency|dotnet|coordinating|idle|tls|confluent|tail|growth|disk|bucket),)+)$ ]] || usage
+    exec bench/against.sh "$rounds" "$only" "${others[@]}" ;;
 esac
-
+[ ${#others[@]} = 0 ] || usage
 [ "$only" != raft ] || exec bench/raft.sh "$rounds"
-exec bench/run.sh "$rounds" "${parts[@]}"
+exec bench/run.sh "$rounds" "$only"

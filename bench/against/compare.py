@@ -2,13 +2,14 @@
 
 import argparse
 import os
+import resource
 import subprocess
 import sys
 from pathlib import Path
 
 from programs import Rows
 from ratios import Results, table
-from workloads import GROUPS, ON_REQUEST, measure, measure_peers
+from workloads import DEFAULT_GROUPS, GROUPS, measure, measure_peers
 
 
 def run_in_turn(results: list[Results], work: list[Rows]) -> None:
@@ -30,10 +31,12 @@ def main() -> None:
     parser.add_argument("--only", default="")
     parser.add_argument("checkouts", type=lambda path: Path(path).resolve(), nargs="+")
     options = parser.parse_args()
-    groups: list[str] = options.only.split(",") if options.only else GROUPS
-    if unknown := [group for group in groups if group not in GROUPS + ON_REQUEST]:
-        parser.error(f"There is no group '{unknown[0]}'. The groups are {', '.join(GROUPS + ON_REQUEST)}.")
+    groups: list[str] = options.only.split(",") if options.only else DEFAULT_GROUPS
+    if unknown := [group for group in groups if group not in GROUPS]:
+        parser.error(f"There is no group '{unknown[0]}'. The groups are {', '.join(GROUPS)}.")
 
+    files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     names = [name_of(checkout) for checkout in options.checkouts]
     sides: list[Results] = [{} for _ in names]
     peers: Results = {}

@@ -1,7 +1,6 @@
 """The groups "tail" and "growth": what background work and size do to a producer that has nothing to do with them."""
 
 import random
-import resource
 import struct
 import subprocess
 import time
@@ -79,8 +78,6 @@ def objects(server: Server, count: int, _: ExitStack) -> None:
 
 
 def growth(tools: Path, checkout: Path) -> Rows:
-    files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     for grow, few in ((partitions, 1000), (connections, 500), (groups, 1000), (objects, 200)):
         with serve(tools, checkout, "Merging:Enabled=false") as server, ExitStack() as held:
             server.client("one", server.create("other", 1), 2000)

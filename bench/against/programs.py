@@ -10,7 +10,7 @@ import tempfile
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from pathlib import Path
 
 # The figure is None if a release lacks the feature.
@@ -20,17 +20,19 @@ TIMEOUT_SECONDS = 180
 API_VERSIONS = 18
 
 
-def run(*command: object) -> str:
-    done = subprocess.run([str(part) for part in command], capture_output=True, text=True, timeout=TIMEOUT_SECONDS)
-    if done.returncode != 0:
-        raise SystemExit(f"{' '.join(map(str, command))} failed:\n{done.stderr[-2000:]}")
-    return done.stdout
-
-
 def figures(*command: object) -> dict[str, float]:
-    """Runs a program that prints JSON. The numbers of inner objects join those of the outer one."""
-    found: dict[str, float] = {}
-    json.loads(run(*command), object_hook=found.update)
+    """Runs a program that prints JSON. The numbers of inner objects join those of the outer one, and so does the program's peak memory."""
+    with tempfile.TemporaryFile("w+") as errors:
+        with subprocess.Popen(["timeout", str(TIMEOUT_SECONDS), *map(str, command)], stdout=subprocess.PIPE, stderr=errors, text=True) as process:
+            assert process.stdout is not None
+            printed = process.stdout.read()
+            _, status, usage = os.wait4(process.pid, 0)
+            process.returncode = os.waitstatus_to_exitcode(status)
+        if process.returncode != 0:
+            errors.seek(0)
+            raise SystemExit(f"{' '.join(map(str, command))} failed:\n{errors.read()[-2000:]}")
+    found = {"peakMebibytes": usage.ru_maxrss / 1024}
+    json.loads(printed, object_hook=found.update)
     return found
 
 
@@ -81,14 +83,12 @@ class Broker:
 class Server(Broker):
     checkout: Path
     grpc: str
-    topics: set[str] = field(default_factory=set)
 
     def streamctl(self, *arguments: object) -> dict[str, float]:
         return figures(self.checkout / "artifacts/streamctl", *arguments, "--addr", self.grpc, "--output", "json")
 
     def create(self, topic: str, partitions: int) -> str:
         self.load("create", topic, 1, 1, partitions)
-        self.topics.add(topic)
         return topic
 
     def offers(self, api: int) -> bool:
@@ -124,10 +124,9 @@ def serve(tools: Path, checkout: Path, *settings: str) -> Iterator[Server]:
 
 
 @contextmanager
-def serve_peer(tools: Path, program: str, *arguments: str) -> Iterator[Broker]:
-    """Runs the mock broker or the floor. Both print their address first."""
-    pipe = subprocess.PIPE
-    with subprocess.Popen([tools / program, *arguments], stdin=pipe, stdout=pipe, stderr=subprocess.DEVNULL, text=True) as process:
+def serve_floor(tools: Path) -> Iterator[Broker]:
+    """Runs floor.c, which prints its port first."""
+    with subprocess.Popen([tools / "floor"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as process:
         try:
             assert process.stdout is not None
             yield Broker(tools, process.pid, process.stdout.readline().strip())

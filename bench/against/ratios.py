@@ -40,13 +40,20 @@ def compare(row: str, ours: list[float], others: list[list[float]]) -> str:
     return f"{median(ratios):.2f} ({low:.2f} to {high:.2f}) | {verdict}"
 
 
+def spread(figures: list[float]) -> str:
+    return f"{number(median(figures))} | {number(min(figures))} to {number(max(figures))}"
+
+
 def table(names: list[str], sides: list[Results], peers: Results) -> str:
-    """The last side is compared with the best of the others."""
+    """The last side is compared with the best of the others, if there are any."""
+    rounds = len(next(iter(peers.values())))
+    if len(sides) == 1:
+        rows = [f"| {row} | {spread(figures)} |" for row, figures in (sides[0] | peers).items()]
+        return "\n".join([f"| work | median of {rounds} rounds | range |", "| --- | --- | --- |", *rows])
     lines = [f"| work | {' | '.join(names)} | ratio to the best other | verdict |", "| --- " * (len(names) + 3) + "|"]
     for row, ours in sides[-1].items():
         medians = " | ".join(number(median(side[row])) if row in side else "" for side in sides)
         lines.append(f"| {row} | {medians} | {compare(row, ours, [side[row] for side in sides[:-1] if row in side])} |")
     lines += [f"| {row} {'| ' * len(names)}{number(median(figures))} | | |" for row, figures in peers.items()]
-    rounds = len(next(iter(sides[-1].values())))
     confidence = interval([1.0] * rounds)[2]
     return "\n".join([*lines, "", f"Medians of {rounds} rounds. Each range holds the true median ratio with a confidence of {confidence:.0%}."])

@@ -1,11 +1,9 @@
 /* Measures with librdkafka what rdkafka_performance cannot. Prints one JSON line:
- *   client mock                                runs librdkafka's mock broker: prints its address and ends with standard input
  *   client one ADDRESS TOPIC COUNT             acks=all without linger; sends each record after the previous one is acknowledged
  *   client steady ADDRESS TOPIC RATE SECONDS   RATE records a second with linger 1 ms and acks=all, and a consumer that reads them
  *   client longest ADDRESS TOPIC               like "one", every 5 ms. For each line of input, prints the longest latency since the line before
  * Latencies are in milliseconds, from sending a record to its delivery report, or to its arrival at the consumer. */
 #include "rdkafka.h"
-#include "rdkafka_mock.h"
 #include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -124,19 +122,6 @@ static void produce(rd_kafka_t *client, rd_kafka_topic_t *topic)
     (void)client;
 }
 
-static void mock(void)
-{
-    rd_kafka_t *client = start(RD_KAFKA_PRODUCER, rd_kafka_conf_new(), NULL);
-    rd_kafka_mock_cluster_t *cluster = rd_kafka_mock_cluster_new(client, 1);
-    printf("%s\n", rd_kafka_mock_cluster_bootstraps(cluster));
-    fflush(stdout);
-    char byte;
-    while (read(STDIN_FILENO, &byte, 1) > 0)
-        ;
-    rd_kafka_mock_cluster_destroy(cluster);
-    rd_kafka_destroy(client);
-}
-
 static void one_at_a_time(const char *address, const char *name, long count)
 {
     rd_kafka_t *client = producer(address, "0");
@@ -250,16 +235,14 @@ static void steady(const char *address, const char *name, long rate, long second
 
 int main(int argc, char **argv)
 {
-    if (argc == 2 && !strcmp(argv[1], "mock"))
-        mock();
-    else if (argc == 5 && !strcmp(argv[1], "one"))
+    if (argc == 5 && !strcmp(argv[1], "one"))
         one_at_a_time(argv[2], argv[3], atol(argv[4]));
     else if (argc == 4 && !strcmp(argv[1], "longest"))
         longest(argv[2], argv[3]);
     else if (argc == 6 && !strcmp(argv[1], "steady"))
         steady(argv[2], argv[3], atol(argv[4]), atol(argv[5]));
     else {
-        fprintf(stderr, "usage: client mock | one ADDRESS TOPIC COUNT | steady ADDRESS TOPIC RATE SECONDS | longest ADDRESS TOPIC\n");
+        fprintf(stderr, "usage: client one ADDRESS TOPIC COUNT | steady ADDRESS TOPIC RATE SECONDS | longest ADDRESS TOPIC\n");
         return 2;
     }
     return failed > 0;

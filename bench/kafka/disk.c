@@ -1,7 +1,6 @@
 /* Measures the disk without the page cache. Prints one JSON line:
- *   disk FILE MIB SYNCS      writes MIB to a new file in order, 1 MiB at a time, and syncs at the end. Then overwrites the file SYNCS times with
- *                            4 KiB and syncs after each write, as the server does with a reused log file
- *   disk FILE MIB SYNCS STEP also syncs after every STEP MiB, as a server must that acknowledges them */
+ *   disk FILE MIB SYNCS      writes MIB to a new file in order, 1 MiB at a time, syncs at the end, and reads it back. Then overwrites
+ *                            the file SYNCS times with 4 KiB and syncs after each write, as the server does with a reused log file */
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
@@ -39,11 +38,11 @@ static int ascending(const void *left, const void *right)
 
 int main(int argc, char **argv)
 {
-    if (argc != 4 && argc != 5) {
-        fprintf(stderr, "usage: disk FILE MIB SYNCS [STEP]\n");
+    if (argc != 4) {
+        fprintf(stderr, "usage: disk FILE MIB SYNCS\n");
         return 2;
     }
-    long mib = atol(argv[2]), syncs = atol(argv[3]), step = argc == 5 ? atol(argv[4]) : 0;
+    long mib = atol(argv[2]), syncs = atol(argv[3]);
     void *piece = aligned_alloc(HUGE_PAGE, HUGE_PAGE);
     /* As in the server. A disk can be twice as fast with memory that is in one piece. */
     madvise(piece, HUGE_PAGE, MADV_HUGEPAGE);
@@ -54,12 +53,14 @@ int main(int argc, char **argv)
         file = open(argv[1], O_CREAT | O_TRUNC | O_RDWR, 0600);
     check(file >= 0, "open");
     double began = seconds();
-    for (long i = 0; i < mib; i++) {
+    for (long i = 0; i < mib; i++)
         check(write(file, piece, PIECE) == PIECE, "write");
-        check(step <= 0 || (i + 1) % step != 0 || !fdatasync(file), "sync");
-    }
     check(!fdatasync(file), "sync");
     double rate = (double)mib * PIECE / 1e6 / (seconds() - began);
+    began = seconds();
+    for (long i = 0; i < mib * PIECE / HUGE_PAGE; i++)
+        check(pread(file, piece, HUGE_PAGE, i * HUGE_PAGE) == HUGE_PAGE, "read");
+    double read_rate = (double)mib * PIECE / 1e6 / (seconds() - began);
     for (long i = 0; i < syncs; i++) {
         began = seconds();
         check(pwrite(file, piece, PAGE, i % (mib * PIECE / PAGE) * PAGE) == PAGE, "write");
@@ -67,7 +68,8 @@ int main(int argc, char **argv)
         times[i] = (seconds() - began) * 1e3;
     }
     qsort(times, (size_t)syncs, sizeof *times, ascending);
-    printf("{\"megabytesPerSecond\": %.0f, \"syncP50\": %.4f, \"syncP99\": %.4f}\n", rate, times[syncs / 2], times[syncs * 99 / 100]);
+    printf("{\"megabytesPerSecond\": %.0f, \"readMegabytesPerSecond\": %.0f, \"syncP50\": %.4f, \"syncP99\": %.4f}\n",
+           rate, read_rate, times[syncs / 2], times[syncs * 99 / 100]);
     close(file);
     unlink(argv[1]);
     return 0;
