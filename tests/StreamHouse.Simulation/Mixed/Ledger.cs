@@ -32,8 +32,11 @@ internal sealed record Written(int Number, string Key)
     /// <summary>Whether the product has said that it may be gone.</summary>
     public bool IsExcused { get; set; }
 
+    /// <summary>The trims since it was sent. A group can read it, and the operator can trim it, before its acknowledgement tells its place.</summary>
+    public List<(int Partition, long Before)> Trims { get; } = [];
+
     /// <summary>Whether the operator has asked for its deletion.</summary>
-    public bool IsTrimmed { get; set; }
+    public bool IsTrimmed => Place is var (partition, offset) && Trims.Exists(trim => trim.Partition == partition && offset < trim.Before);
 
     /// <summary>The id that its serializer has got, and the only field of that schema.</summary>
     public (int Id, string Field)? Schema { get; set; }
@@ -76,6 +79,8 @@ internal sealed class Ledger
         _records.Add(new Written(_records.Count, key));
         return _records[^1];
     }
+
+    public void NoteTrim(int partition, long before) => _records.ForEach(record => record.Trims.Add((partition, before)));
 
     /// <summary>Whether compaction may have removed a record in favour of one of the others.</summary>
     public bool IsReplaced(Written record, IEnumerable<Written> others) =>

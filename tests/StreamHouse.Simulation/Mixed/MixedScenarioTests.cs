@@ -37,6 +37,18 @@ public sealed class MixedScenarioTests
     }
 
     [Fact]
+    public void A_trim_covers_a_record_whose_acknowledgement_comes_later_but_no_later_record()
+    {
+        Ledger ledger = new();
+        Written early = ledger.Make("a");
+        ledger.NoteTrim(partition: 0, before: 2);
+        Written later = ledger.Make("a");
+        (early.Place, later.Place) = ((0, 0), (0, 1));
+
+        ledger.FindMissing("east", []).ShouldBe([later]);
+    }
+
+    [Fact]
     public void A_compacted_topic_owes_the_last_committed_record_of_each_key_in_order()
     {
         Ledger ledger = new() { MayCompact = true };

@@ -95,8 +95,7 @@ internal sealed class TopicSteps(Stage stage)
         }
         if (before > 0)
         {
-            stage.Ledger.Records.Where(r => r.Place is var (p, offset) && p == partition.Partition && offset < before).ToList()
-                .ForEach(record => record.IsTrimmed = true);
+            stage.Ledger.NoteTrim(partition.Partition, before);
             await Home.AskAsync(broker => broker.Partitions.DeleteRecordsAsync(partition, before, default), $"{partition.Partition}");
             stage.Story.Note(Feature.Trim, $"trims partition {partition.Partition} in {Home.Name} before {before}");
         }
