@@ -112,6 +112,26 @@ public sealed class SendRoundsTests
         _rig.Cluster.Sent.Select(batch => batch.Partition).Distinct().Count().ShouldBe(Partitions);
     });
 
+    [Fact]
+    public void Records_without_a_key_move_on_when_other_records_begin_the_rounds() => _rig.RunWarm(() =>
+    {
+        List<Task<RecordMetadata>> keyless = [];
+        BeginRounds();
+
+        // Only every fourth record can begin a round. Here that is never the one without a key.
+        for (int i = 0; i < 1000; i++)
+        {
+            Send(1, Gap);
+            Send(1, Gap, isPlaced: false);
+            keyless.Add(_sends[^1]);
+            Send(2, Gap);
+        }
+
+        _rig.Cluster.Holds = false;
+        _rig.Time.Await(Task.WhenAll(_sends));
+        keyless.Select(send => send.Result.Partition).Distinct().Count().ShouldBe(Partitions);
+    });
+
     private void BeginRounds()
     {
         Send(100, Gap);
