@@ -144,7 +144,8 @@ internal sealed partial class TopicProducer(ProducerCore core, string name)
         bool hasSentRound = Rounds.NoteRecord();
         if (closed || hasSentRound)
         {
-            OnBatchClosed(isSticky);
+            // A round sends the batch of the keyless records, whichever record begins it.
+            OnBatchClosed(isSticky || hasSentRound);
         }
         return isAppended;
     }
