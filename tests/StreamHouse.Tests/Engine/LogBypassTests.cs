@@ -58,6 +58,14 @@ public sealed class LogBypassTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_stop_waits_for_uploads_so_that_they_take_no_pauses()
+    {
+        await _rig.Broker.StopAsync(uploadNodeLog: true, CancellationToken.None);
+
+        _rig.Broker.AreUploadsAwaited().ShouldBeTrue();
+    }
+
+    [Fact]
     public async Task A_small_batch_follows_its_partition_and_leaves_no_gap_after_a_crash()
     {
         _ = await BypassAsync();
