@@ -90,6 +90,11 @@ def dotnet(server: Server) -> Rows:
             yield f"{work}, processor s", server.processor_seconds() - before
             yield f"{work}, peak memory of the producer, MiB", found["peakMebibytes"]
         yield ".NET: one at a time, p50, ms", server.streamctl(*write, "--one-at-a-time", "--count", 5000, "--warm-up", 3000)["p50"]
+
+    # A topic of its own. The reader starts at the first record, and would otherwise read the small batches of the steady rates.
+    with own_topic(server) as topic:
+        server.streamctl("topic", "create", topic, "--partitions", 6)
+        write = ("bench", "produce", topic, "--batch-records", 10_000)
         yield ".NET: write 100 B, records/s", server.streamctl(*write, "--count", 3_000_000)["recordsPerSecond"]
         yield ".NET: read 100 B, records/s", server.streamctl("bench", "consume", topic, "--count", 3_000_000)["recordsPerSecond"]
     yield ".NET: size of JSON orders with LZ4, %", 100 * stored_bytes(server, "lz4") / stored_bytes(server, "none")
