@@ -3,7 +3,7 @@
 #   ./bench.sh [--against CHECKOUT...] [--only GROUP,...] [ROUNDS]
 #   ./bench.sh --only PART [ROUNDS]
 # ROUNDS are 3 by default. --against measures the servers of other checkouts in turn with this one, and compares each row with the best of them.
-# Each checkout needs 2 GB of disk. BENCH_REPORT names a file that gets the table so far after each round. The first three groups run by default.
+# Each checkout needs 4 GB of disk. BENCH_REPORT names a file that gets the table so far after each round. The first three groups run by default.
 #   throughput writing and reading, with the requests of Java's client
 #   latency    one record at a time, and steady rates
 #   dotnet     StreamHouse's client
