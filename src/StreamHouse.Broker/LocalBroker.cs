@@ -182,9 +182,9 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         steps.ThrowIfFailed();
     }
 
-    /// <summary>Whether the speed of uploads limits that of producers or of a stop. One upload of object topics at a time does not show that.</summary>
+    /// <summary>Whether the speed of uploads limits that of producers or of a stop.</summary>
     public bool AreUploadsAwaited() =>
-        Volatile.Read(ref _isStopping) || _core.Memory.WaitingAppends > 0 || Engine.Parts.Writes.Bypass.IsOpen || Uploads.Objects.InFlight > 1;
+        Volatile.Read(ref _isStopping) || _core.Memory.WaitingAppends > 0 || Engine.Parts.Writes.Bypass.IsOpen || Uploads.Objects.InFlight > 0;
 
     /// <summary>Stops without a time limit.</summary>
     public async ValueTask DisposeAsync() => await StopAsync(CancellationToken.None);

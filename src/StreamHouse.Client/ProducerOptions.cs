@@ -22,7 +22,7 @@ public sealed record ProducerOptions
 
     /// <summary>
     /// How long records gather while an earlier batch of their partition is in flight. With none in flight they are sent at once, or under
-    /// load together with the other partitions within a millisecond. Zero sends each record at once. Default 100 ms.
+    /// load together with the other partitions in the next round, about once a millisecond. Zero sends each record at once. Default 100 ms.
     /// </summary>
     public TimeSpan Linger { get; init; } = TimeSpan.FromMilliseconds(100);
 

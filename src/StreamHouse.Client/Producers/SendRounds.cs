@@ -106,7 +106,7 @@ internal sealed class SendRounds(TimeProvider clock, CancellationToken closing)
     {
         do
         {
-            await Task.Delay(WaitMax, clock, closing).EndOffContext();
+            await Task.Delay(IsOlderThan(Interval) ? Interval : WaitMax, clock, closing).EndOffContext();
         }
         while (!closing.IsCancellationRequested && KeepsWatch());
     }

@@ -45,8 +45,8 @@ public sealed class DiskTurns(TimeProvider clock)
             bytes = isInUse ? Math.Max(StepBytesMin, Lead * _bytesPerPause) : double.MaxValue;
         }
 
-        // A log with that much data needs throughput more than a low latency.
-        if (bytes > 8 * StepBytesMin || AreUploadsAwaited())
+        // A log with that much data needs throughput more than a low latency. On Windows, the shortest pause lasts 16 ms.
+        if (bytes > 8 * StepBytesMin || OperatingSystem.IsWindows() || AreUploadsAwaited())
         {
             return wanted;
         }
