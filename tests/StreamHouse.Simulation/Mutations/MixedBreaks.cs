@@ -27,7 +27,7 @@ internal static class MixedBreaks
     [
         DeliberateBreak.Engine(SkipFingerprint, "goes on copying after its source has come back from a copy", "mixed", 30, 400),
         DeliberateBreak.Engine(TrustCopiedRegion, "keeps the replica id of a region that has come back from a copy", "mixed", 1, 100),
-        DeliberateBreak.Engine(WipeWithoutCopies, "allows a wipe without counting the copies of objects", "mixed wipes", 2, 40),
+        DeliberateBreak.Engine(WipeWithoutCopies, "allows a wipe without counting the copies of objects", "mixed wipes", 14, 40),
         DeliberateBreak.Engine(IgnorePausedCleanup, "lets a mirror expire what its source protects", "mixed", 13, 100),
         DeliberateBreak.Engine(DropOffsetsAtReset, "drops the offsets of local groups in a reset", "mixed", 28, 200),
         DeliberateBreak.Engine(PromoteWithoutSchemas, "promotes a mirror before its schemas are copied", "mixed", 5, 300),

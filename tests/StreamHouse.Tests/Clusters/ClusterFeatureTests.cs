@@ -40,8 +40,9 @@ public sealed class ClusterFeatureTests
         await member.CommitAsync();
         (await one.Admin.FetchGroupOffsetsAsync("readers")).Single().Offset.ShouldBeGreaterThanOrEqualTo(4);
 
-        // People see one name for a node.
-        ServerStatus status = await one.Admin.GetStatusAsync();
+        // People see one name for a node. A refusal may have moved the calls of the first client to another one.
+        await using StreamHouseClient fresh = cluster.Connect("b");
+        ServerStatus status = await fresh.Admin.GetStatusAsync();
         (status.Name, status.Kind, status.Mode).ShouldBe(("b", "cluster", "distributed"));
         string log = string.Join('\n', cluster.Site.LogOf("b").All);
         log.ShouldContain("This is node 'b'");

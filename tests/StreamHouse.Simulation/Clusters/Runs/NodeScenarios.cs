@@ -179,6 +179,9 @@ internal sealed class NodeIncident(string name, int machines, int copies, Func<S
         victim.Kill();
         victim.IsHeld = true;
         victim.Folder.Log.RemoveRange(length, victim.Folder.Log.Count - length);
+
+        // Its first greetings get no answer. Otherwise they would tell it before its replica runs.
+        nodes.Cluster.Wires.Isolate(victim, Seconds(2.5));
         victim.Start();
         await run.UntilAsync(() => victim.Failure is not null, "the end of a node with an old log");
         nodes.Cluster.Wires.Isolate(victim, Seconds(4));
