@@ -55,7 +55,7 @@ internal sealed class SendRounds(TimeProvider clock, CancellationToken closing)
         }
     }
 
-    /// <summary>Counts a record, and sends a round if one is due. Call it without a lock.</summary>
+    /// <summary>Counts a record. It sends the next round once the interval has passed, so the caller must hold no lock.</summary>
     /// <returns>Whether it has sent a round.</returns>
     public bool NoteRecord() =>
         Interlocked.Increment(ref _records) % RecordsPerLook == 0 && IsOlderThan(Interval) && TrySend(isLate: false);
