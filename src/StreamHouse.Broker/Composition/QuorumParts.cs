@@ -31,15 +31,19 @@ internal sealed class QuorumParts
                 () => fleet.Session.IsSure && !stop.IsCancellationRequested && !core.Latch.Failed.IsCompleted,
                 core.Loops, ports.Clock, logger);
             table = new ReplicaTable(services, ports.Metadata);
-            ReplicaPlanner planner = new(ports.Metadata, cluster, Rules, options, announce, ports.Clock, logger, core.Latch);
+            Survey = CreateSurvey();
+            ReplicaPlanner planner = new(ports.Metadata, cluster, Rules, options, announce, ports.Clock, logger, core.Latch)
+            {
+                TryRefoundAsync = new UnopenedPartitions(ports.Metadata, Survey, announce, logger, core.Latch).TryRefoundAsync,
+            };
             Keeper = new QuorumKeeper(services, table, planner, fleet.Session, announce, stop);
         }
         FollowedBytes = () => table?.FollowedBytes ?? 0;
-        Survey = new ReplicaSurvey(table, ports.PeerCalls, groups => TailUploads.Start(led, uploads.Local, groups))
-        {
-            HasParkedObjects = ports.HasParkedObjects,
-        };
+        Survey ??= CreateSurvey();
         Admin = new ReplicaAdmin(ports.Metadata, cluster, Rules, Survey, table, announce, ports.Clock, logger, core.Latch);
+
+        ReplicaSurvey CreateSurvey() =>
+            new(table, ports.PeerCalls, groups => TailUploads.Start(led, uploads.Local, groups)) { HasParkedObjects = ports.HasParkedObjects };
     }
 
     public ReplicaRules Rules { get; }

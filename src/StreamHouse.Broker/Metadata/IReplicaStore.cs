@@ -51,4 +51,8 @@ public sealed record ReplicaChange(TopicPartition Partition, long Group, Replica
 /// <param name="EndOffset">The end of the records that remain.</param>
 /// <param name="Replicas">The replicas of the new group.</param>
 /// <param name="Producers">The producers that may have an open transaction in those records.</param>
-public sealed record Refounding(HeldLease Lease, long TieredEndOffset, long EndOffset, ReplicaSet Replicas, IReadOnlyList<long> Producers);
+public sealed record Refounding(HeldLease Lease, long TieredEndOffset, long EndOffset, ReplicaSet Replicas, IReadOnlyList<long> Producers)
+{
+    /// <summary>Whether the old group has acknowledged nothing. Transactions and offsets then stay as they are.</summary>
+    public bool IsLossless { get; init; }
+}

@@ -56,7 +56,7 @@ internal static class ReplicaSql
             """,
             ("@group", group), ("@replicas", ReplicaSetText.Format(plan.Replicas)), ("@revision", plan.Replicas.Revision), ("@version", version),
             ("@topic", partition.Topic.Value), ("@partition", partition.Partition), ("@epoch", plan.Lease.Epoch), ("@end", plan.TieredEndOffset)) == 1;
-        if (isFenced)
+        if (isFenced && !plan.IsLossless)
         {
             CutSql.CutPartition(session, plan);
         }

@@ -138,6 +138,7 @@ internal sealed record DeliberateBreak(string Name, string Rule, string Scenario
         Engine(EngineBreak.ApplyOldOpen, "applies an Open of an older epoch", "late messages", 1, 3),
         Engine(EngineBreak.UploadBeforeMajority, "uploads batches that no majority has", "slow followers", 1, 5),
         Engine(EngineBreak.TrimBeforeManifest, "proposes Tiered for batches that the manifest lacks", "distant move", 1, 3),
+        Engine(EngineBreak.KeepLostFounders, "waits for founders that were wiped before the first election", "lost founders", 1, 3),
         Engine(EngineBreak.ProposeTieredOnce, "does not repeat a refused Tiered", "refused entries", 1, 3),
         Engine(EngineBreak.SnapshotPresentEpoch, "stores the present epoch in a snapshot that older batches follow", "two epochs", 1, 5),
         Engine(EngineBreak.ReuseEntryArrays, "reuses the arrays of entries that Raft keeps", "quorum", 2, 10),

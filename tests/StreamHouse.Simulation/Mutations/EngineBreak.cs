@@ -327,6 +327,9 @@ internal enum EngineBreak
     /// <summary>A server proposes Tiered for batches that the manifest lacks.</summary>
     TrimBeforeManifest,
 
+    /// <summary>A group keeps the founders that were wiped before its first election.</summary>
+    KeepLostFounders,
+
     /// <summary>A server does not repeat a refused Tiered.</summary>
     ProposeTieredOnce,
 

@@ -179,6 +179,7 @@ internal static class EnginePatches
         new(ApplyOldOpen, "ReplicaTail", "entry.Epoch > Epoch", "true"),
         new(UploadBeforeMajority, "QuorumDurability", "=> «highWatermark»;", "end"),
         new(TrimBeforeManifest, "Quorum/Replication/Tenure", "Trim(«partition.TieredEndOffset»)", "partition.HighWatermark"),
+        new(KeepLostFounders, "MovePlan", "HasMajority(next)", "false"),
         new(ProposeTieredOnce, "Quorum/Replication/Tenure", "start < _tieredEnd", "false"),
         new(SnapshotPresentEpoch, "ReplicaTail", "_batches[0].Entry.Epoch", "Epoch"),
         new(ReuseEntryArrays, "TailEntry", "GC.AllocateUninitializedArray<byte>(HeaderBytes + Batch.Length)",

@@ -32,6 +32,7 @@ internal sealed class QuorumIncident(string name, int agents, Func<QuorumScript,
         new QuorumIncident("distant move", 6, DistantMoveAsync),
         new QuorumIncident("remote readers", 3, RemoteReadersAsync),
         new QuorumIncident("lost majority", 5, LostMajorityAsync),
+        new QuorumIncident("lost founders", 5, LostFoundersAsync),
     ];
 
     public override string Name => name;
@@ -248,6 +249,27 @@ internal sealed class QuorumIncident(string name, int agents, Func<QuorumScript,
 
         Task<Fetched> FetchAsync(TopicPartition partition, long offset, ReadConsistency level) =>
             s.Fleet.AskAsync(b => Requests.FetchAsync(b, partition, offset, 1 << 20, TimeSpan.FromSeconds(0.5), consistency: level));
+    }
+
+    // Topics are placed on two folders that were just wiped, so their first groups can never elect a leader.
+    private static async Task LostFoundersAsync(QuorumScript s)
+    {
+        SimMachine[] wiped = [.. s.Fleet.Machines.Skip(3)];
+        int[] holders = s.Fleet.NumbersOf([.. wiped, s.Fleet.Machines[0]]);
+        foreach (SimMachine machine in wiped)
+        {
+            machine.IsHeld = true;
+            machine.LosePower();
+            machine.Wipe();
+        }
+        int factor = s.Run.Random.Between(1, 3);
+        TopicPartition partition = (await s.Fleet.CreateAsync("late", 1, new(Lists: [holders[..factor]])))[0];
+        s.Fleet.Watch.Expect(partition, factor);
+        Array.ForEach(wiped, machine => machine.IsHeld = false);
+        await s.Fleet.SettleAsync();
+        QuorumScript late = new(s.Run, s.Fleet, partition);
+        await late.AppendAsync();
+        Require(late.Row.Replicas!.Founders.Count == factor, "The new group has begun with fewer voters than its factor.");
     }
 
     // Two replicas go on without the third, and are lost. An operator recovers the partition. They return, with their disks or without.

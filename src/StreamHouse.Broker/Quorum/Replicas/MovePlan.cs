@@ -30,7 +30,7 @@ internal static class MovePlan
             List<int> holders = replicas.WantedHolders();
             foreach (int gone in holders.FindAll(IsGone))
             {
-                placement.Value.TryReplace(holders, gone, view.FindHolder(gone) is { } known ? known.Successor ?? known.AgentId : null);
+                placement.Value.TryReplace(holders, gone, HeirOf(view, gone));
             }
             placement.Value.Resize(holders, IsShort(replicas) ? defaultFactor : holders.Count);
             if (!holders.SequenceEqual(replicas.WantedHolders()))
@@ -48,6 +48,30 @@ internal static class MovePlan
         bool NeedsRepair(Lease row) => row.Replicas is { } replicas
             ? (IsShort(replicas) || replicas.Wanted.Any(key => IsGone(key.Holder))) && view.LeaderOf(row.Partition).Node is not null
             : defaultFactor > 0 && view.Topics[row.Partition.Topic].Durability == Durability.Quorum;
+    }
+
+    /// <summary>Chooses new founders for the groups that never had a lease, and that have lost too many founders to elect a leader.</summary>
+    public static IEnumerable<(Lease Row, ReplicaSet Replicas)> Refound(ClusterView view)
+    {
+        Lazy<Placement> placement = new(() => new Placement(view));
+        foreach (Lease row in view.Leases.Where(CannotOpen).OrderBy(row => row.GroupId).Take(RepairsMax))
+        {
+            List<int> holders = row.Replicas!.WantedHolders();
+            holders.FindAll(IsLost).ForEach(lost => placement.Value.TryReplace(holders, lost, HeirOf(view, lost)));
+            ReplicaSet next = ReplicaSet.Found(holders) with { IsPinned = row.Replicas.IsPinned, HasDefaultFactor = row.Replicas.HasDefaultFactor };
+            if (HasMajority(next))
+            {
+                yield return (row, next);
+            }
+        }
+
+        bool IsLost(int holder) => view.FindHolder(holder) is null or { State: HolderState.Lost };
+
+        bool HasMajority(ReplicaSet replicas) => replicas.Founders.Count(key => IsLost(key.Holder)) * 2 < replicas.Founders.Count;
+
+        // The other founders must run, so that they can tell what their logs have.
+        bool CannotOpen(Lease row) => row is { Term: 0, Replicas: { SalvagedGroup: null } replicas } && !HasMajority(replicas)
+            && replicas.Founders.All(key => IsLost(key.Holder) || view.FindServerOf(key.Holder) is not null);
     }
 
     /// <summary>Moves a few replicas to the holders that have too few. No move makes a partition's zones less diverse.</summary>
@@ -89,4 +113,6 @@ internal static class MovePlan
             orderby cost, placement.LoadOf(source) descending
             select (row, source)).FirstOrDefault();
     }
+
+    private static string? HeirOf(ClusterView view, int holder) => view.FindHolder(holder) is { } known ? known.Successor ?? known.AgentId : null;
 }

@@ -18,6 +18,9 @@ internal sealed partial class ReplicaPlanner(
     private Situation _planned;
     private bool _isPaused;
 
+    /// <summary>Carries out <see cref="MovePlan.Refound"/>. Returns false if it must be repeated.</summary>
+    public required Func<ClusterView, CancellationToken, Task<bool>> TryRefoundAsync { get; init; }
+
     /// <param name="me">This server's holder.</param>
     public async Task PlanAsync(int me, CancellationToken ct)
     {
@@ -58,7 +61,10 @@ internal sealed partial class ReplicaPlanner(
         {
             await store.ForgetHolderAsync(holder, ct);
         }
-        _planned = situation;
+        if (await TryRefoundAsync(view, ct))
+        {
+            _planned = situation;
+        }
     }
 
     [LoggerMessage(LogLevel.Information, "{Partitions} partitions get new replicas, because servers have joined, left or stayed away")]

@@ -20,6 +20,9 @@ internal static partial class Log
     [LoggerMessage(LogLevel.Warning, "An operator has recovered {Topic}/{Partition}. Records from offset {End} on are lost, if there were any")]
     public static partial void Recovered(ILogger logger, string topic, int partition, long end);
 
+    [LoggerMessage(LogLevel.Information, "{Topic}/{Partition} gets new replicas, because most of its first ones were lost before it opened")]
+    public static partial void Refounded(ILogger logger, string topic, int partition);
+
     [LoggerMessage(LogLevel.Warning, "{Partition} is closed until a majority of its replicas stores batches again. Check their disks")]
     public static partial void Stalled(ILogger logger, string partition);
 }

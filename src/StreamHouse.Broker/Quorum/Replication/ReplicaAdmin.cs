@@ -96,8 +96,7 @@ internal sealed class ReplicaAdmin(
         ClusterView view = await ReadAsync();
         Lease row = (await store.ReadLeasesAsync([Require(view, partition).Partition], ct)).SingleOrDefault() ?? throw Unknown(partition);
         ClusterNode[] nodes = [.. view.Nodes.Where(n => n.Session.Holder != 0)];
-        SurveyQuestion question = new([], new SurveyedPartition(partition.Topic.Value, partition.Partition, row.EndOffset));
-        SurveyAnswer?[] answers = await TaskWaits.AllAsync(nodes.Select(node => survey.AskAsync(node, question, ct)));
+        SurveyAnswer?[] answers = await survey.AskForLogsAsync(nodes, row, ct);
 
         // A slow answer must not cost the records of a running replica.
         if (nodes.Where((node, i) => answers[i] is null && row.Replicas!.Find(node.Session.Holder) is not null).FirstOrDefault() is { } silent)

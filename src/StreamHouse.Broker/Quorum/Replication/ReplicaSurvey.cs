@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using StreamHouse.Broker.Async;
+using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Quorum.Replicas;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Contracts.Cluster;
@@ -23,6 +24,13 @@ internal sealed partial class ReplicaSurvey(ReplicaTable? table, IPeerCalls? pee
             && await peers.AskReplicasAsync(node, JsonSerializer.SerializeToUtf8Bytes(question, Json.Default.SurveyQuestion), ct) is { } answer
             ? JsonSerializer.Deserialize(answer, Json.Default.SurveyAnswer)
             : null;
+
+    /// <summary>Asks servers what they have of a partition beyond its objects. The answer of a silent server is null.</summary>
+    public Task<SurveyAnswer?[]> AskForLogsAsync(IEnumerable<ClusterNode> nodes, Lease row, CancellationToken ct)
+    {
+        SurveyQuestion question = new([], new SurveyedPartition(row.Partition.Topic.Value, row.Partition.Partition, row.EndOffset));
+        return TaskWaits.AllAsync(nodes.Select(node => AskAsync(node, question, ct)));
+    }
 
     /// <summary>
     /// Asks all holders. The silent ones cannot be reached, or their sessions have outlived their processes or their logs. The others tell whether
