@@ -39,7 +39,7 @@ public static class Crc32C
 
     /// <summary>
     /// Computes the CRC-32C of two consecutive runs of bytes from their CRCs <paramref name="first"/> and <paramref name="second"/> and the
-    /// length of the second run, without reading the bytes. Takes about as long as reading a few KiB.
+    /// length of the second run, without reading the bytes. Takes about as long as reading a few hundred bytes.
     /// </summary>
     public static uint Combine(uint first, uint second, long secondBytes)
     {
@@ -78,7 +78,7 @@ public static class Crc32C
     // two runs past the runs that follow them. Folding the sum into the extra word also reduces it modulo P.
     // ReadyToRun cannot prepare these instructions, so the method would start without optimizations.
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    private static uint UpdateInterleaved(uint state, ref ReadOnlySpan<byte> data)
+    private static unsafe uint UpdateInterleaved(uint state, ref ReadOnlySpan<byte> data)
     {
         do
         {
@@ -90,8 +90,12 @@ public static class Crc32C
             nuint run = (nuint)words * sizeof(ulong);
             ref byte at = ref MemoryMarshal.GetReference(block);
             ulong first = state, second = 0, third = 0;
-            for (nuint i = 0; i < run; i += sizeof(ulong))
+
+            // The processor's own prefetching cannot follow three short runs. A prefetch never faults, so the address needs no pin and no bounds.
+            byte* next = (byte*)Unsafe.AsPointer(ref at) + blockBytes;
+            for (nuint i = 0; i < run; i += sizeof(ulong), next += 3 * sizeof(ulong))
             {
+                Sse.Prefetch0(next);
                 first = Sse42.X64.Crc32(first, Unsafe.ReadUnaligned<ulong>(ref Unsafe.Add(ref at, i)));
                 second = Sse42.X64.Crc32(second, Unsafe.ReadUnaligned<ulong>(ref Unsafe.Add(ref at, i + run)));
                 third = Sse42.X64.Crc32(third, Unsafe.ReadUnaligned<ulong>(ref Unsafe.Add(ref at, i + 2 * run)));
@@ -152,8 +156,16 @@ public static class Crc32C
         return powers;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static uint MultiplyModulo(uint left, uint right)
     {
+        if (Pclmulqdq.IsSupported)
+        {
+            // The lower half has the powers from x^32 on, and the CRC instruction reduces them.
+            ulong wide = Multiply(left, right) << 1;
+            return BitOperations.Crc32C(0, (uint)wide) ^ (uint)(wide >> 32);
+        }
+
         uint product = 0;
         for (; left != 0; left <<= 1)
         {

@@ -330,6 +330,9 @@ internal sealed class LogWriter : IAsyncDisposable
                 }
                 _hints.Remove(group);
             }
+
+            // Otherwise each later frame would walk the places of the removed hints.
+            _hints.Clear();
             _hasUrgentHints = false;
         }
     }

@@ -6,7 +6,7 @@ namespace StreamHouse.Broker.Segments;
 /// <summary>Scans a slice's batch headers once while a segment is built: checksum, sparse index, epochs, timestamps, counts.</summary>
 internal struct SliceScan
 {
-    private const int LargeBatchBytesMin = 32 * 1024;
+    private const int LargeBatchBytesMin = 512;
 
     private readonly SliceInput _slice;
     private readonly List<SegmentIndexEntry> _index;
