@@ -1,56 +1,65 @@
-using StreamHouse.Contracts.Buffers;
-
 namespace StreamHouse.Storage.Files;
 
 /// <summary>
-/// Lets a node log go first on the disk that it shares with objects. A sync waits for all that the disk has taken before it. So while the log is in
-/// use, long transfers take short steps with pauses. Thread-safe.
+/// Lets a node log go first on the disk that it shares with objects. A sync waits for all that the disk has taken before it, and the disk is idle
+/// while the log prepares its next frame. So a <see cref="PacedTransfer"/> takes short steps, each right after a sync. Thread-safe.
 /// </summary>
 public sealed class DiskTurns(TimeProvider clock)
 {
-    private const int StepBytesMin = 128 << 10;
-
-    // Objects must be written faster than the log fills.
-    private const int Lead = 3;
-
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(0.7);
+    private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(4);
+    private static readonly TimeSpan QuietPause = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan InUseFor = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Memory = TimeSpan.FromMilliseconds(20);
 
-    private readonly Lock _lock = new();
+    private readonly object _gate = new();
     private long? _syncedAt;
-    private double _bytesPerPause;
+    private long _loggedBytes;
+    private (long Since, long LoggedBytes)? _wait;
 
     /// <summary>Tells whether appends wait for uploads. Pauses would then slow the intake, and with it the uploads again.</summary>
     public Func<bool> AreUploadsAwaited { get; set; } = static () => false;
+
+    /// <summary>The bytes that the log has synced so far.</summary>
+    internal long LoggedBytes => Volatile.Read(ref _loggedBytes);
+
+    /// <summary>Whether long transfers must take turns now. On Windows they never do, because its shortest pause lasts 16 ms.</summary>
+    internal bool IsPacing => IsInUse() && !OperatingSystem.IsWindows() && !AreUploadsAwaited();
 
     /// <summary>Notes a write that the log has synced.</summary>
     internal void NoteSync(int bytes)
     {
         long now = clock.GetTimestamp();
-        lock (_lock)
+        lock (_gate)
         {
-            TimeSpan since = _syncedAt is { } at ? clock.GetElapsedTime(at, now) : Memory;
-            (_syncedAt, _bytesPerPause) = (now, (_bytesPerPause * Math.Max(0, 1 - (since / Memory))) + (bytes * (Pause / Memory)));
+            _syncedAt = now;
+            Volatile.Write(ref _loggedBytes, _loggedBytes + bytes);
+            if (_wait is { } wait && (_loggedBytes >= wait.LoggedBytes || clock.GetElapsedTime(wait.Since, now) >= PauseMin))
+            {
+                _wait = null;
+                Monitor.PulseAll(_gate);
+            }
         }
     }
 
-    /// <summary>Blocks until the next step of a long transfer may begin. Returns its size, which is aligned if the wanted size is.</summary>
-    internal int WaitForStep(int wanted)
+    /// <summary>Blocks until a sync ends that reaches a number of <see cref="LoggedBytes"/>, or follows a short pause. At most 4 ms.</summary>
+    internal void WaitForTurn(long loggedBytes)
     {
-        double bytes;
-        lock (_lock)
+        lock (_gate)
         {
-            bool isInUse = _syncedAt is { } at && clock.GetElapsedTime(at) < InUseFor;
-            bytes = isInUse ? Math.Max(StepBytesMin, Lead * _bytesPerPause) : double.MaxValue;
+            _wait ??= (clock.GetTimestamp(), loggedBytes);
+            bool isSyncNear = _syncedAt is { } at && clock.GetElapsedTime(at) < PauseMax;
+            if (!Monitor.Wait(_gate, isSyncNear ? PauseMax : QuietPause))
+            {
+                _wait = null;
+            }
         }
+    }
 
-        // A log with that much data needs throughput more than a low latency. On Windows, the shortest pause lasts 16 ms.
-        if (bytes > 8 * StepBytesMin || OperatingSystem.IsWindows() || AreUploadsAwaited())
+    private bool IsInUse()
+    {
+        lock (_gate)
         {
-            return wanted;
+            return _syncedAt is { } at && clock.GetElapsedTime(at) < InUseFor;
         }
-        Thread.Sleep(Pause);
-        return Math.Min(wanted, AlignedMemory.RoundDown((int)bytes));
     }
 }

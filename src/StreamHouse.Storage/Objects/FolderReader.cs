@@ -42,10 +42,12 @@ internal sealed class FolderReader(DurableFiles files, string root, DiskTurns tu
             return done;
         }
         Memory<byte> step = _steps.TryTake(out Memory<byte> idle) ? idle : MemoryPages.AllocateForDisk(StepBytes);
+        PacedTransfer pace = new(turns);
         while (done < destination.Length)
         {
             int skipped = (int)((position + done) % AlignedMemory.AlignmentBytes);
-            Span<byte> piece = step.Span[..turns.WaitForStep(StepBytes)];
+            Span<byte> piece = step.Span[..pace.NextStep(StepBytes)];
+            pace.WaitForTurn(piece.Length);
             int read = Math.Min(TryReadAligned(path, position + done - skipped, piece) - skipped, destination.Length - done);
             if (read <= 0)
             {

@@ -101,7 +101,7 @@ internal sealed class FolderWriter(DurableFiles files, string root, int stepByte
         Memory<byte> step = _steps.TryTake(out Memory<byte> idle) ? idle : MemoryPages.AllocateForDisk(stepBytes);
         try
         {
-            using ObjectFile file = new(files, path, total, step) { Turns = total > stepBytes ? turns : null };
+            using ObjectFile file = new(files, path, total, step) { Pace = total > stepBytes ? new PacedTransfer(turns) : null };
             foreach (ReadOnlyMemory<byte> piece in content)
             {
                 file.Append(piece.Span, ct);

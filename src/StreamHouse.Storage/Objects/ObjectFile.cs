@@ -34,7 +34,7 @@ internal sealed class ObjectFile : IDisposable
     }
 
     /// <summary>Null if the file is written without pauses.</summary>
-    public DiskTurns? Turns { get; init; }
+    public PacedTransfer? Pace { get; init; }
 
     /// <summary>Appends bytes. Cancellation takes effect between two writes to disk.</summary>
     public void Append(ReadOnlySpan<byte> bytes, CancellationToken ct)
@@ -43,7 +43,7 @@ internal sealed class ObjectFile : IDisposable
         {
             if (_used == 0)
             {
-                _stepBytes = Turns?.WaitForStep(_step.Length) ?? _step.Length;
+                _stepBytes = Pace?.NextStep(_step.Length) ?? _step.Length;
             }
             int taken = Math.Min(bytes.Length, _stepBytes - _used);
             bytes[..taken].CopyTo(_step.Span[_used..]);
@@ -52,7 +52,12 @@ internal sealed class ObjectFile : IDisposable
             if (_used == _stepBytes)
             {
                 ct.ThrowIfCancellationRequested();
+                Pace?.WaitForTurn(_used);
                 WriteStep();
+                if (Pace is { HasIdleDisk: true })
+                {
+                    _files.SyncData(_file, _path);
+                }
             }
         }
     }

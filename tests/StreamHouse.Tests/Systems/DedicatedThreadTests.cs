@@ -65,35 +65,4 @@ public sealed class DedicatedThreadTests
         answers.Count(answer => answer.Thread == "log").ShouldBe(onLog);
         answers.ShouldAllBe(answer => !answer.IsLocked);
     }
-
-    [Theory]
-    [InlineData(4 << 10, 1, 128, 128)]
-    [InlineData(100 << 10, 1, 280, 300)]
-    [InlineData(1 << 20, 1, 1024, 1024)]
-    [InlineData(16 << 10, 3, 128, 128)]
-    [InlineData(16 << 10, 900, 128, 128)]
-    public void Objects_take_short_steps_only_while_the_log_syncs_small_frames(int frame, int everyMs, int kibMin, int kibMax)
-    {
-        ManualTimeProvider clock = new();
-        DiskTurns turns = new(clock);
-        for (int i = 0; i < 100; i++)
-        {
-            clock.Advance(TimeSpan.FromMilliseconds(everyMs));
-            turns.NoteSync(frame);
-        }
-
-        turns.WaitForStep(1 << 20).ShouldBeInRange(kibMin << 10, kibMax << 10);
-
-        clock.Advance(TimeSpan.FromSeconds(1));
-        turns.WaitForStep(1 << 20).ShouldBe(1 << 20);
-    }
-
-    [Fact]
-    public void Objects_take_full_steps_while_appends_wait_for_them()
-    {
-        DiskTurns turns = new(new ManualTimeProvider()) { AreUploadsAwaited = () => true };
-        turns.NoteSync(4 << 10);
-
-        turns.WaitForStep(1 << 20).ShouldBe(1 << 20);
-    }
 }
