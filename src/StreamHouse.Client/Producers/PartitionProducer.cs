@@ -66,8 +66,8 @@ internal sealed partial class PartitionProducer
         return true;
     }
 
-    /// <summary>Sends the batch that has waited for this round.</summary>
-    public void SendRound()
+    /// <summary>Sends the batch that has waited for this round. The caller must pass the result to <see cref="Do"/>.</summary>
+    public PartitionWork SendRound()
     {
         PartitionWork work = default;
         lock (_gate)
@@ -75,7 +75,7 @@ internal sealed partial class PartitionProducer
             _waitsForRound = false;
             SendLocked(ref work, isRound: true);
         }
-        Do(work);
+        return work;
     }
 
     /// <summary>Sends all buffered records without lingering, and lists the unfinished batches.</summary>
@@ -364,7 +364,8 @@ internal sealed partial class PartitionProducer
     private StreamHouseException Unexpected(Exception e, bool isOutcomeUnknown = false) =>
         UnexpectedErrors.Report(_core.Logger, $"sending to {_topic.Name}/{_partition}", e, isOutcomeUnknown);
 
-    private void Do(in PartitionWork work)
+    /// <summary>Does the work that was decided under the lock. It can call the user's code.</summary>
+    public void Do(in PartitionWork work)
     {
         if (work.StartsReports)
         {

@@ -1,4 +1,6 @@
+using System.Runtime.InteropServices;
 using StreamHouse.Client.Async;
+using StreamHouse.Client.Transport;
 
 namespace StreamHouse.Client.Producers;
 
@@ -28,8 +30,8 @@ internal sealed class SendRounds(TimeProvider clock, CancellationToken closing)
     private static readonly TimeSpan RestMax = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
-    private List<PartitionProducer> _waiting = [];
-    private List<PartitionProducer>? _spare;
+    private List<Member> _waiting = [];
+    private List<Member>? _spare;
     private long _begunAt = clock.GetTimestamp();
     private int _records;
     private int _roundsOnTime;
@@ -49,7 +51,7 @@ internal sealed class SendRounds(TimeProvider clock, CancellationToken closing)
         {
             if (_isOn)
             {
-                _waiting.Add(partition);
+                _waiting.Add(new Member(partition, default));
             }
             return _isOn;
         }
@@ -64,7 +66,7 @@ internal sealed class SendRounds(TimeProvider clock, CancellationToken closing)
 
     private bool TrySend(bool isLate)
     {
-        List<PartitionProducer> round;
+        List<Member> round;
         bool startsWatch;
         lock (_gate)
         {
@@ -81,7 +83,14 @@ internal sealed class SendRounds(TimeProvider clock, CancellationToken closing)
         {
             _ = WatchAsync();
         }
-        round.ForEach(static partition => partition.SendRound());
+        using (new SendGroup())
+        {
+            foreach (ref Member member in CollectionsMarshal.AsSpan(round))
+            {
+                member.Work = member.Partition.SendRound();
+            }
+        }
+        round.ForEach(static member => member.Partition.Do(member.Work));
         bool hasSent = round.Count > 0;
         round.Clear();
         Volatile.Write(ref _spare, round);
@@ -123,4 +132,6 @@ internal sealed class SendRounds(TimeProvider clock, CancellationToken closing)
             return _isWatching = _isOn;
         }
     }
+
+    private record struct Member(PartitionProducer Partition, PartitionWork Work);
 }

@@ -5,6 +5,7 @@ using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using StreamHouse.Client.Async;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Rpc.Wire;
 
 namespace StreamHouse.Client.Transport;
 
@@ -19,6 +20,7 @@ internal sealed class ProduceStream(GrpcTransport transport, string topic, TimeP
     private readonly Lock _gate = new();
     private readonly Channel<Pending> _outgoing = Channel.CreateUnbounded<Pending>(new() { SingleReader = true });
     private readonly Queue<Pending> _pending = new();
+    private readonly Queue<Pending> _held = new();
     private readonly CancellationTokenSource _cut = new();
     private readonly TaskCompletionSource _finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private StreamHouseException? _cutReason;
@@ -42,11 +44,26 @@ internal sealed class ProduceStream(GrpcTransport transport, string topic, TimeP
             _lastUsedAt = clock.GetTimestamp();
             pending = new Pending(++_correlation, call, _lastUsedAt);
             _pending.Enqueue(pending);
-
-            // Write under the lock, because the server responds in the order on the wire.
-            _outgoing.Writer.TryWrite(pending);
+            _held.Enqueue(pending);
+        }
+        if (!SendGroup.TryJoin(this))
+        {
+            WriteHeld();
         }
         return pending.Answer.Task;
+    }
+
+    /// <summary>Passes the accepted batches to the writing loop.</summary>
+    public void WriteHeld()
+    {
+        // Write under the lock, because the server responds in the order on the wire.
+        lock (_gate)
+        {
+            while (_held.TryDequeue(out Pending? next))
+            {
+                _outgoing.Writer.TryWrite(next);
+            }
+        }
     }
 
     /// <summary>Ends the call. Batches without a response fail.</summary>
@@ -110,7 +127,7 @@ internal sealed class ProduceStream(GrpcTransport transport, string topic, TimeP
                 while (_outgoing.Reader.TryRead(out Pending? next))
                 {
                     next.IsWritten = true;
-                    await requests.WriteAsync(next.ToRequest()).OffContext();
+                    await GatheringStream.WriteAsync(requests, next.ToRequest(), hasMore: _outgoing.Reader.TryPeek(out _)).OffContext();
                 }
             }
         }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Grpc.Core;
 
 namespace StreamHouse.Rpc.Wire;
 
@@ -9,6 +10,9 @@ namespace StreamHouse.Rpc.Wire;
 internal sealed class GatheringStream(Stream inner) : Stream
 {
     private const int GatheredBytesMax = 32 * 1024;
+
+    [ThreadStatic]
+    private static bool _hasMore;
 
     private readonly Lock _lock = new();
     private ArrayBufferWriter<byte> _gathered = new();
@@ -26,6 +30,23 @@ internal sealed class GatheringStream(Stream inner) : Stream
 
     public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
+    /// <summary>Writes a request of a call that uses such a stream. The gRPC library flushes each one, and has no way to pass a hint.</summary>
+    /// <param name="requests">The call.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="hasMore">Whether the caller writes another one at once. A flush within this method is then left to that one.</param>
+    public static Task WriteAsync<T>(IClientStreamWriter<T> requests, T request, bool hasMore)
+    {
+        _hasMore = hasMore;
+        try
+        {
+            return requests.WriteAsync(request);
+        }
+        finally
+        {
+            _hasMore = false;
+        }
+    }
+
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
         lock (_lock)
@@ -40,7 +61,7 @@ internal sealed class GatheringStream(Stream inner) : Stream
     }
 
     public override Task FlushAsync(CancellationToken cancellationToken) =>
-        DrainAsync() is { IsCompleted: true } sent ? sent : Task.CompletedTask;
+        !_hasMore && DrainAsync() is { IsCompleted: true } sent ? sent : Task.CompletedTask;
 
     /// <summary>Completes when everything that was written is sent.</summary>
     public Task DrainAsync()
