@@ -36,7 +36,7 @@ internal sealed class CoreParts
         Segments = new SegmentReader(Cache, Buffers, Options.SegmentCache, Options.DecompressedBatchBytesMax);
         Barrier = new ReadBarrier(Ports.Metadata, Ports.Clock, Options.Fetch);
         Manifest = new ManifestCache(Ports.Metadata, Options.Manifest, Ports.Clock, id => Catalog.Find(id)?.Config);
-        Tiered = new TieredReader(Ports.Metadata, Manifest, Segments, Damaged, Barrier);
+        Tiered = new TieredReader(Ports.Metadata, Manifest, Segments, Damaged, Barrier) { Loader = new SliceLoader(Manifest, Cache) };
         Judge = new ChildJudge(Ports.Metadata, Catalog, Options.Splits.FirstCommitWait);
         Slices = new NewSlices(Ports.Clock);
         Owner = new OwnerWatch(Start.ClusterId, Ports.Objects, Storage.Objects, Start.Guard, Start.Milestones, id => Catalog.Find(id) is not null);

@@ -63,6 +63,7 @@ internal sealed class ReadParts
         find, _core.Catalog.ExplainNotLed, _core.Tiered, _aborted, _core.Barrier, _core.Ports.Clock, _core.Ports.Metrics, _core.Options.Fetch,
         _core.Ports.Tracer)
     {
+        Buffers = _core.Buffers,
         Tails = tails,
         Cold = _cold,
     };

@@ -19,6 +19,9 @@ public interface IManifestStore
     /// <summary>A partition's slices that end above <paramref name="fromOffset"/>, in offset order.</summary>
     Task<IReadOnlyList<SegmentRow>> ListSegmentsAsync(TopicPartition partition, long fromOffset, int limit, CancellationToken ct);
 
+    /// <summary>Lists up to <paramref name="limit"/> slices for each of several partitions, from the one that has its offset. In any order.</summary>
+    Task<IReadOnlyList<SegmentRow>> ListSegmentPagesAsync(IReadOnlyList<PageStart> starts, int limit, CancellationToken ct);
+
     /// <summary>The total size of each partition's slices. Excludes deleted topics and partitions without slices.</summary>
     Task<IReadOnlyDictionary<TopicPartition, long>> ReadSliceBytesAsync(CancellationToken ct);
 
@@ -203,3 +206,6 @@ public sealed class ObjectTombstonedException(Guid objectId) : IOException($"Obj
     /// <summary>The id.</summary>
     public Guid ObjectId { get; } = objectId;
 }
+
+/// <summary>Where a list of a partition's slices begins.</summary>
+public readonly record struct PageStart(TopicPartition Partition, long Offset);

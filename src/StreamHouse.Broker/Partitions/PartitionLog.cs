@@ -178,13 +178,16 @@ internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, F
                 fetch.Count(Tail[i].EndOffset - Math.Max(Tail[i].BaseOffset, offset));
                 continue;
             }
-            bool fits = fetch.Bytes + (long)slice.Length <= bytesMax && (fetch.Hold is null || fetch.Hold.MayEnter(slice.Owner));
+            bool fits = fetch.Bytes + (long)slice.Length <= bytesMax && (fetch.Hold is null || fetch.Hold.MayTake(slice));
             if (!fits && !(wholeFirst && fetch.Bytes == 0))
             {
                 break;
             }
-            slice.Owner.Retain();
-            fetch.Add(slice);
+            if (fetch.Hold?.TryAddCopy(fetch, slice) != true)
+            {
+                slice.Owner.Retain();
+                fetch.Add(slice);
+            }
             fetch.Count(Tail[i].EndOffset - Math.Max(Tail[i].BaseOffset, offset));
         }
         return true;

@@ -1,6 +1,7 @@
 using System.ComponentModel.DataAnnotations;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Threading;
@@ -14,14 +15,14 @@ internal sealed class FetchCoordinator(
     TieredReader tiered, AbortedFinder aborted, ReadBarrier barrier, TimeProvider clock, BrokerMetrics metrics, FetchOptions options,
     ITracer? tracer = null)
 {
-    // A response counts with the whole blocks that it uses. A small one would be full after a few small slices in large blocks.
-    private const int WideBytesMin = 16 << 20;
-
     private readonly WaitTimeouts _timeouts = new(clock);
     private int _waiting;
 
     /// <summary>Number of waiting fetches.</summary>
     public int Waiting => Volatile.Read(ref _waiting);
+
+    /// <summary>Supplies the buffers that wide responses have to themselves.</summary>
+    public required BufferPool Buffers { get; init; }
 
     /// <summary>Null if all partitions that this object finds are led by this process.</summary>
     public IRemoteTails? Tails { get; init; }
@@ -87,7 +88,7 @@ internal sealed class FetchCoordinator(
         int wanted = BytesMaxOf(request);
         TimeSpan left = request.WaitMax - clock.GetElapsedTime(started);
         int reserved = await budget.ReserveAsync(wanted, left < TimeSpan.Zero ? TimeSpan.Zero : left, ct);
-        FetchHold hold = new(reserved);
+        using FetchHold hold = new(reserved) { Copies = request.Partitions.Count > ObjectRounds.NarrowPartitionsMax ? Buffers : null };
         try
         {
             FetchResult result = await ReadAsync(request, Math.Min(request.BytesMax, reserved), mayRead: reserved > 0, isFirst, hold, ct);
@@ -140,7 +141,7 @@ internal sealed class FetchCoordinator(
         PartitionFetch[] results, FetchRequest request, IFetchSource?[]? remote, int bytesMax, bool mayRead, FetchHold? hold, CancellationToken ct)
     {
         long total = 0;
-        bool isFull = false;
+        ObjectRounds? objects = null;
         ReadLimit time = new(clock, clock.GetTimestamp(), request.BytesMin, request.WaitMax);
         ColdServers? cold = mayRead && request.ColdReader is not null ? Cold?.FindServers() : null;
         for (int i = 0; i < results.Length; i++)
@@ -173,55 +174,47 @@ internal sealed class FetchCoordinator(
                 fetch = results[i] = partition.Read(wanted, limit, wholeFirst, hold, out belowTail);
             }
             fetch.Source = belowTail ? ReadSource.Segment : ReadSource.Tail;
-            time = time with { BytesBefore = total };
             if (belowTail && cold is not null && await Cold!.TryRedirectAsync(cold, request.ColdReader!, wanted.Offset, fetch, ct) is { } redirect)
             {
                 fetch = results[i] = redirect;
             }
-            else if (belowTail && !isFull && (limit > 0 || wholeFirst) && !time.IsReached(0))
+            else if (belowTail && (limit > 0 || wholeFirst) && (objects ??= new(tiered, request, bytesMax, hold, time)).HasRoom(total))
             {
-                fetch.IsScattered = request.BytesMax < WideBytesMin
-                    || !(AreNeighbours(request.Partitions, i - 1) || AreNeighbours(request.Partitions, i));
-                fetch = results[i] = await ReadObjectsAsync(partition, wanted, fetch, limit, wholeFirst, time, ct);
+                await SharedThread.LeaveAsync();
 
-                // Otherwise each further partition would load a block, only to find that its batch does not fit either.
-                isFull = total > 0 && limit < wanted.BytesMax && fetch is { Bytes: 0, Records: 0, Error: BrokerErrorCode.None };
+                // A cold server may take the following partitions.
+                if (cold is null)
+                {
+                    await objects.PrepareAsync(i, total, remote, find, ct);
+                }
+                await objects.BeginAsync(new ObjectRead(i, partition, wanted, fetch), total, ct);
+                total += fetch.Bytes;
+                continue;
             }
-            if (request.Isolation == IsolationLevel.ReadCommitted && fetch.Bytes > 0)
+            results[i] = await CompleteAsync(partition, wanted, fetch, mayRead, ct);
+            total += results[i].Bytes;
+        }
+        if (objects is not null)
+        {
+            await objects.FinishAsync(total, ct);
+            objects.Conclude();
+            foreach (ObjectRead read in objects.Reads)
             {
-                fetch = results[i] = await aborted.CompleteAsync(partition, wanted.Offset, fetch, ct);
+                results[read.Index] = await CompleteAsync(read.Source, read.Wanted, read.Fetch, mayRead, ct);
             }
-            long end = request.Isolation == IsolationLevel.ReadCommitted ? fetch.LastStableOffset : fetch.HighWatermark;
-            fetch.HasMore = mayRead && !fetch.MayPass && wanted.Offset + fetch.Records < end;
-            total += fetch.Bytes;
         }
     }
 
-    // An object has the partitions of a topic in the order of their numbers.
-    private static bool AreNeighbours(IReadOnlyList<FetchPartition> partitions, int first) =>
-        first >= 0 && first + 1 < partitions.Count && partitions[first].Partition.Topic == partitions[first + 1].Partition.Topic
-        && Math.Abs((long)partitions[first].Partition.Partition - partitions[first + 1].Partition.Partition) == 1;
-
-    // Reads slice after slice, and on into the tail, until there are enough bytes: the fetch must not wait for records that are already there.
-    private async ValueTask<PartitionFetch> ReadObjectsAsync(
-        IFetchSource partition, FetchPartition wanted, PartitionFetch fetch, int bytesMax, bool wholeFirst, ReadLimit time, CancellationToken ct)
+    // This follows the partition's last round. Otherwise a later round could add aborted records that the list lacks.
+    private async ValueTask<PartitionFetch> CompleteAsync(
+        IFetchSource partition, FetchPartition wanted, PartitionFetch fetch, bool mayRead, CancellationToken ct)
     {
-        await SharedThread.LeaveAsync();
-        long enough = time.BytesMin - time.BytesBefore;
-        int before;
-        do
+        bool isCommitted = wanted.Isolation == IsolationLevel.ReadCommitted;
+        if (isCommitted && fetch.Bytes > 0)
         {
-            before = fetch.Bytes;
-            FetchPartition next = wanted with { Offset = wanted.Offset + fetch.Records };
-            fetch = await tiered.ReadAsync(partition, next, fetch, bytesMax, wholeFirst, time, ct);
+            fetch = await aborted.CompleteAsync(partition, wanted.Offset, fetch, ct);
         }
-        while (fetch.Bytes > before && fetch.Bytes < enough && !time.IsReached(fetch.Bytes)
-            && !partition.TryReadOn(fetch, wanted.Offset + fetch.Records, bytesMax));
-        if (fetch.Bytes > 0)
-        {
-            // Ask the writer that was read. The topic may be deleted by now, or the partition may have a new writer.
-            fetch.RefreshEnds(partition.Describe());
-        }
+        fetch.HasMore = mayRead && !fetch.MayPass && wanted.Offset + fetch.Records < (isCommitted ? fetch.LastStableOffset : fetch.HighWatermark);
         return fetch;
     }
 

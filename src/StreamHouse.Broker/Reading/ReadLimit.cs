@@ -12,18 +12,10 @@ internal readonly record struct ReadLimit(TimeProvider Clock, long Begun, int By
 {
     private static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(1);
 
-    /// <summary>The number of bytes from the partitions before this one.</summary>
-    public long BytesBefore { get; init; }
-
     /// <summary>Whether to answer now.</summary>
-    /// <param name="bytes">The number of bytes read from this partition.</param>
-    public bool IsReached(int bytes)
+    /// <param name="total">The number of bytes read, at least one.</param>
+    public bool IsReached(long total)
     {
-        long total = BytesBefore + bytes;
-        if (total == 0)
-        {
-            return false;
-        }
         TimeSpan elapsed = Clock.GetElapsedTime(Begun);
         return elapsed >= TimeMax && (total >= BytesMin || elapsed >= WaitMax);
     }

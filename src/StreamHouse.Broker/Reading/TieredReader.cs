@@ -9,86 +9,70 @@ namespace StreamHouse.Broker.Reading;
 /// <summary>Reads records from objects: it finds the slice in the manifest and reads its bytes through the cache.</summary>
 internal sealed class TieredReader(IManifestStore manifest, ManifestCache rows, SegmentReader segments, DamagedObjects damaged, ReadBarrier barrier)
 {
-    /// <summary>Most slices that one read continues through.</summary>
-    private const int SlicesPerReadMax = 64;
+    public required SliceLoader Loader { get; init; }
 
-    /// <summary>Fills <paramref name="fetch"/> from objects.</summary>
-    /// <param name="partition">The partition.</param>
-    /// <param name="wanted">The offset and limits requested.</param>
-    /// <param name="fetch">The response so far: the partition's offsets, no records.</param>
-    /// <param name="bytesMax">Most bytes to return.</param>
+    /// <summary>Adds the partition's next slice to its response, as far as it fits.</summary>
+    /// <param name="read">The partition. If an error comes before any record, its response becomes a refusal.</param>
+    /// <param name="bytesMax">Most bytes of the partition's whole response.</param>
     /// <param name="wholeFirst">Whether to return the first batch even if it exceeds the limit.</param>
-    /// <param name="time">Ends the read after a slice.</param>
     /// <param name="ct">Cancels the read.</param>
-    public async ValueTask<PartitionFetch> ReadAsync(
-        IFetchSource partition, FetchPartition wanted, PartitionFetch fetch, int bytesMax, bool wholeFirst, ReadLimit time, CancellationToken ct)
+    /// <returns>Whether the slice was read to its end.</returns>
+    public async ValueTask<bool> ReadSliceAsync(ObjectRead read, int bytesMax, bool wholeFirst, CancellationToken ct)
     {
-        long offset = wanted.Offset;
-        bool refreshed = false;
-
-        // Records that arrive during the read do not prolong it. A reader that is as fast as the producers would otherwise get each answer late.
-        long end = Math.Min(partition.Describe().TieredEndOffset, fetch.ReadEnd);
-        for (int slices = 0; slices < SlicesPerReadMax;)
+        PartitionFetch fetch = read.Fetch;
+        while (true)
         {
-            bool first = wholeFirst && fetch.Bytes == 0;
-            if (fetch.Hold is { Room: 0 } full && !first)
+            long offset = read.Offset;
+            SegmentRow? row = rows.FindCached(fetch.Partition, offset);
+            if (fetch.Hold is { Room: 0 } full && !wholeFirst && (row is null || !Loader.IsInAnswer(row, fetch.IsScattered)))
             {
-                full.Cut();
-                return fetch;
+                return full.Cut();
             }
-            SegmentRow? row = null;
             try
             {
-                row = await rows.FindAsync(wanted.Partition, offset, ct);
+                bool wasListed = row is not null;
+                row ??= await rows.FindAsync(fetch.Partition, offset, ct);
                 if (row is null || row.BaseOffset > offset)
                 {
-                    return fetch.Bytes > 0 ? fetch : await ExplainAsync(partition, offset, fetch, ct);
+                    read.Fetch = fetch.Bytes > 0 ? fetch : await ExplainAsync(read.Source, offset, fetch, ct);
+                    return false;
                 }
                 int left = bytesMax - fetch.Bytes;
 
                 // At least one block, because a read holds that much anyway.
                 int room = fetch.Hold is { } hold ? Math.Min(left, Math.Max(hold.Room, segments.BlockBytes)) : left;
-                if (segments.ReadAheadMax > 0 && slices % segments.ReadAheadMax == 0)
+                if (!wasListed)
                 {
-                    ReadAhead(wanted.Partition, row, room, fetch.IsScattered);
+                    Loader.Load([new SliceWish(fetch.Partition, offset, room, fetch.IsScattered)], room, fetch.Hold?.Room ?? long.MaxValue);
                 }
-                SegmentReadResult read = await segments.ReadAsync(row, offset, room, first, fetch, ct, end);
-                fetch.Count(read.NextOffset - offset);
-                if (read.Bytes > 0 && row.Length >= segments.BlockBytes / 2 && fetch.Next is NextBlocks next)
-                {
-                    next.Following = rows.FindCached(wanted.Partition, row.EndOffset) is { } after && after.Length >= segments.BlockBytes / 2
-                        ? after : null;
-                }
-                if (read.NextOffset < row.EndOffset && room < left)
+                SegmentReadResult slice = await segments.ReadAsync(row, offset, room, wholeFirst, fetch, ct, read.End);
+                fetch.Count(slice.NextOffset - offset);
+                bool isWhole = slice.NextOffset >= row.EndOffset;
+                if (!isWhole && room < left)
                 {
                     fetch.Hold!.Cut();
                 }
-                if (read.NextOffset < row.EndOffset || (fetch.Bytes >= bytesMax && read.Bytes > 0))
-                {
-                    return fetch;
-                }
-                offset = read.NextOffset;
 
                 // Slices that compaction has emptied do not count. A response without records would not move the reader.
-                slices += read.Bytes > 0 ? 1 : 0;
-                if (offset >= end || time.IsReached(fetch.Bytes))
+                if (slice.Bytes > 0 || !isWhole || read.Offset >= read.End)
                 {
-                    return fetch;
+                    read.Slices += slice.Bytes > 0 ? 1 : 0;
+                    return isWhole;
                 }
             }
-            catch (Exception e) when (e is BrokerException { Code: BrokerErrorCode.DataDamaged } && !refreshed)
+            catch (Exception e) when (e is BrokerException { Code: BrokerErrorCode.DataDamaged } && !read.IsRefreshed)
             {
                 // The cached row may refer to an object that was deleted after retention, a merge or compaction. Read the manifest again.
-                refreshed = true;
-                rows.Forget(wanted.Partition);
+                read.IsRefreshed = true;
+                rows.Forget(fetch.Partition);
             }
             catch (Exception e) when (e is BrokerException or IOException)
             {
                 ReportIfDamaged(row, e);
-                return fetch.Bytes > 0 ? fetch : Failed(fetch, e is BrokerException known ? known.Code : BrokerErrorCode.StorageFailed, e.Message);
+                read.Fetch = fetch.Bytes > 0 ? fetch : Failed(fetch, (e as BrokerException)?.Code ?? BrokerErrorCode.StorageFailed, e.Message);
+                return false;
             }
         }
-        return fetch;
     }
 
     /// <summary>Searches a partition's slices for an offset by timestamp.</summary>
@@ -129,21 +113,6 @@ internal sealed class TieredReader(IManifestStore manifest, ManifestCache rows, 
                 return best is null ? null : await ReportingAsync(best, segments.FindMaxTimestampAsync(best, logStart, ct));
             }
             from = page[^1].EndOffset;
-        }
-    }
-
-    // A log of many small objects would take one round trip to the store after another.
-    private void ReadAhead(TopicPartition partition, SegmentRow row, long bytesMax, bool isScattered)
-    {
-        long bytes = row.Length;
-        for (int i = 0; i < segments.ReadAheadMax && bytes < bytesMax; i++)
-        {
-            if (rows.FindCached(partition, row.EndOffset) is not { } next || !segments.TryReadAhead(next, isScattered))
-            {
-                return;
-            }
-            bytes += next.Length;
-            row = next;
         }
     }
 

@@ -1,5 +1,7 @@
 using System.ComponentModel.DataAnnotations;
+using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 
@@ -16,6 +18,9 @@ internal sealed class ManifestCache(IManifestStore store, ManifestCacheOptions o
     private const double CompactedAgeMinMs = 1000;
     private const double CompactedAgeMaxMs = 60_000;
 
+    private const int PagesPerQuery = 256;
+    private const int SharedRowsMax = 16_384;
+
     private readonly Lock _lock = new();
     private readonly Dictionary<TopicPartition, LinkedListNode<Page>> _pages = [];
     private readonly LinkedList<Page> _recent = [];
@@ -29,12 +34,7 @@ internal sealed class ManifestCache(IManifestStore store, ManifestCacheOptions o
         {
             return cached;
         }
-        long readAt = clock.GetTimestamp();
-        LinkedListNode<Listing> listing = new(new Listing(partition));
-        lock (_lock)
-        {
-            _listings.AddLast(listing);
-        }
+        LinkedListNode<Listing> listing = BeginListing(partition);
         IReadOnlyList<SegmentRow> rows = [];
         try
         {
@@ -43,15 +43,16 @@ internal sealed class ManifestCache(IManifestStore store, ManifestCacheOptions o
         }
         finally
         {
-            lock (_lock)
-            {
-                _listings.Remove(listing);
-                if (rows.Count > 0 && !listing.Value.IsStale)
-                {
-                    Put(new Page(partition, rows, readAt));
-                }
-            }
+            EndListing(listing, rows);
         }
+    }
+
+    /// <summary>Caches pages of many partitions with few queries. After a failure, <see cref="FindAsync"/> asks for each, and reports it.</summary>
+    public async Task ListAsync(IEnumerable<PageStart> starts, CancellationToken ct)
+    {
+        PageStart[] distinct = [.. starts.DistinctBy(static start => start.Partition).Take(options.PagesMax)];
+        int limit = Math.Clamp(Math.Min(SharedRowsMax, options.RowsMax) / distinct.Length, 1, options.RowsPerPage);
+        await TaskWaits.AllAsync(distinct.Chunk(PagesPerQuery).Select(some => TryListAsync(some, limit, ct)));
     }
 
     /// <summary>Caches consecutive slices. They replace the partition's cached slices, unless they begin where those end.</summary>
@@ -103,6 +104,51 @@ internal sealed class ManifestCache(IManifestStore store, ManifestCacheOptions o
         }
     }
 
+    private async Task<bool> TryListAsync(PageStart[] starts, int limit, CancellationToken ct)
+    {
+        LinkedListNode<Listing>[] listings = Array.ConvertAll(starts, start => BeginListing(start.Partition));
+        ILookup<TopicPartition, SegmentRow>? pages = null;
+        try
+        {
+            pages = (await store.ListSegmentPagesAsync(starts, limit, ct)).ToLookup(static row => row.Partition);
+            return true;
+        }
+        catch (Exception e) when (e is BrokerException or IOException)
+        {
+            // A leader of the metadata that has an older version refuses the call.
+            return false;
+        }
+        finally
+        {
+            foreach (LinkedListNode<Listing> listing in listings)
+            {
+                SegmentRow[] rows = [.. pages?[listing.Value.Partition] ?? []];
+                Array.Sort(rows, static (a, b) => a.BaseOffset.CompareTo(b.BaseOffset));
+                EndListing(listing, rows);
+            }
+        }
+    }
+
+    private LinkedListNode<Listing> BeginListing(TopicPartition partition)
+    {
+        lock (_lock)
+        {
+            return _listings.AddLast(new Listing(partition, clock.GetTimestamp()));
+        }
+    }
+
+    private void EndListing(LinkedListNode<Listing> listing, IReadOnlyList<SegmentRow> rows)
+    {
+        lock (_lock)
+        {
+            _listings.Remove(listing);
+            if (rows.Count > 0 && !listing.Value.IsStale)
+            {
+                Put(new Page(listing.Value.Partition, rows, listing.Value.BegunAt));
+            }
+        }
+    }
+
     private bool IsExpired(Page page) =>
         clock.GetElapsedTime(page.ReadAt).TotalMilliseconds is var age and > CompactedAgeMinMs
         && findConfig(page.Partition.Topic) is { } config && (config.CleanupPolicy & CleanupPolicy.Compact) != 0
@@ -128,9 +174,11 @@ internal sealed class ManifestCache(IManifestStore store, ManifestCacheOptions o
         }
     }
 
-    private sealed class Listing(TopicPartition partition)
+    private sealed class Listing(TopicPartition partition, long begunAt)
     {
         public TopicPartition Partition => partition;
+
+        public long BegunAt => begunAt;
 
         public bool IsStale { get; set; }
     }

@@ -3,36 +3,54 @@ using StreamHouse.Contracts.Partitions;
 
 namespace StreamHouse.Broker.Segments;
 
-/// <summary>Prepares the next read of a slice while the client processes the last response: it loads blocks and verifies checksums.</summary>
+/// <summary>
+/// Prepares the next read of a partition while the client processes the last response: it loads blocks and verifies checksums. It never prepares a
+/// response, which retention or an election could make stale.
+/// </summary>
 /// <param name="cache">The cache that loads the blocks.</param>
-/// <param name="row">The slice.</param>
-/// <param name="from">The first position read.</param>
-/// <param name="to">The end of the range that was read.</param>
-/// <param name="offset">The offset of the batch at <paramref name="to"/>.</param>
-internal sealed class NextBlocks(SegmentCache cache, SegmentRow row, long from, long to, long offset) : INextRead
+/// <param name="row">The last slice that was read.</param>
+/// <param name="from">The first position read in its object.</param>
+/// <param name="stop">Where the read has stopped.</param>
+internal sealed class NextBlocks(SegmentCache cache, SegmentRow row, long from, SegmentIndexEntry stop) : INextRead
 {
+    private ManifestCache? _manifest;
+    private long _bytesMax = row.Position + stop.Position - from;
+    private int _smallSlicesMax;
+
     /// <summary>See <see cref="PartitionFetch.IsScattered"/>.</summary>
     public bool IsScattered { get; init; }
 
-    /// <summary>The partition's next slice. Null if it is not known, or too small to read ahead.</summary>
-    public SegmentRow? Following { get; set; }
+    /// <summary>Includes the following slices, for a fetch that is like the last one.</summary>
+    /// <param name="manifest">Has their rows, if they are cached.</param>
+    /// <param name="bytesMax">The last fetch's limit for the partition.</param>
+    /// <param name="slices">The number of slices that it has read.</param>
+    public void Follow(ManifestCache manifest, int bytesMax, int slices) =>
+        (_manifest, _bytesMax, _smallSlicesMax) = (manifest, bytesMax, IsScattered ? 0 : slices);
 
     /// <summary>Starts to load the next blocks.</summary>
-    public void Load() => cache.ReadAhead(cache.SourceOf(row, IsScattered), row.Position, from, to - 1, row.Position + row.Length);
+    public void Load()
+    {
+        cache.ReadAhead(cache.SourceOf(row, IsScattered), row.Position, from, row.Position + stop.Position - 1, row.Position + row.Length);
+        long left = ((long)cache.ReadAheadMax * cache.BlockBytes) - (row.Length - stop.Position);
+        SegmentRow last = row;
+        for (int slices = 0; left > 0 && FindAfter(last, slices) is { } next && cache.TryReadAhead(next, left, IsScattered); slices++)
+        {
+            (last, left) = (next, left - next.Length);
+        }
+    }
 
     /// <inheritdoc/>
     public void Begin()
     {
-        if (cache.IsLocal)
-        {
-            Load();
-        }
-        LoadFollowing();
-        using SegmentCursor cursor = new(cache, row, IsScattered);
-        cursor.MoveTo(new SegmentIndexEntry((uint)(offset - row.BaseOffset), (uint)(to - row.Position), default));
+        Load();
         try
         {
-            cursor.VerifyCached(to - from);
+            long left = Verify(row, stop, _bytesMax);
+            SegmentRow last = row;
+            for (int slices = 0; left > 0 && FindAfter(last, slices) is { } next; slices++)
+            {
+                (last, left) = (next, Verify(next, default, left));
+            }
         }
         catch (BrokerException)
         {
@@ -40,20 +58,21 @@ internal sealed class NextBlocks(SegmentCache cache, SegmentRow row, long from, 
         }
     }
 
-    // Otherwise a reader would wait for the store at the start of each object, and again for its index.
-    private void LoadFollowing()
+    // A small slice costs a whole block, which pays only if the reader also wants its neighbours.
+    private SegmentRow? FindAfter(SegmentRow last, int slices) =>
+        _manifest?.FindCached(last.Partition, last.EndOffset) is { } next
+        && (slices < _smallSlicesMax || Math.Min(last.Length, next.Length) >= cache.BlockBytes / 2) ? next : null;
+
+    // Returns the bytes that are left for the next slice.
+    private long Verify(SegmentRow slice, SegmentIndexEntry start, long bytes)
     {
-        long ahead = ((long)cache.ReadAheadMax * cache.BlockBytes) - (row.Position + row.Length - to);
-        if (ahead <= 0 || Following is not { Position: >= 0 } next || next.Length > next.ObjectBytes - next.Position)
+        if (start.Position == slice.Length)
         {
-            return;
+            return bytes;
         }
-        var source = SegmentSource.Of(next);
-        long at = 0;
-        while (at < Math.Min(ahead, next.Length) && cache.TryReadAhead(source, next.Position + at))
-        {
-            at += cache.BlockBytes;
-        }
-        cache.TryReadAhead(source, next.ObjectBytes - 1);
+        using SegmentCursor cursor = new(cache, slice, IsScattered);
+        cursor.MoveTo(start);
+        cursor.VerifyCached(bytes);
+        return cursor.IsAtEnd ? bytes - (slice.Length - start.Position) : 0;
     }
 }

@@ -32,6 +32,9 @@ internal sealed class SegmentBlock(SegmentSource source, long start, int length)
     /// <summary>Whether the block was read ahead and no caller has requested it yet.</summary>
     public bool IsReadAhead { get; set; }
 
+    /// <summary>Whether the block has escaped one eviction, because its reader had not come yet.</summary>
+    public bool WasSpared { get; set; }
+
     /// <summary>Number of <see cref="SegmentCache.DropIdle"/> calls before the last use.</summary>
     public int LastRound { get; set; }
 

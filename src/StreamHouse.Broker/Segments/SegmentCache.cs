@@ -202,6 +202,24 @@ public sealed class SegmentCache : IDisposable
         return true;
     }
 
+    /// <summary>Loads the first bytes of a slice before a reader needs them. Leaves out a damaged row, which the read itself reports.</summary>
+    /// <returns>False if there is no room for more such blocks.</returns>
+    internal bool TryReadAhead(SegmentRow row, long bytes, bool isScattered)
+    {
+        if (row.Position < 0 || row.Length <= 0 || row.Length > row.ObjectBytes - row.Position)
+        {
+            return false;
+        }
+        SegmentSource source = SourceOf(row, isScattered);
+        long end = row.Position + Math.Min(bytes, row.Length);
+        long at = StartOf(source, row.Position);
+        while (at < end && TryReadAhead(source, at))
+        {
+            at += BlockBytesOf(source);
+        }
+        return at >= end;
+    }
+
     /// <summary>Drops the blocks between two positions because their bytes are damaged. The next read loads them from the store again.</summary>
     internal void Drop(in SegmentSource source, long from, long to)
     {
@@ -368,7 +386,17 @@ public sealed class SegmentCache : IDisposable
             _bytes += bytes;
             while (_bytes > _options.BytesMax && _recency.Oldest is { } oldest)
             {
-                Evict(oldest);
+                // Otherwise a few readers would evict each other's next blocks, and each would be loaded twice.
+                if (oldest is { IsReadAhead: true, WasSpared: false })
+                {
+                    oldest.WasSpared = true;
+                    _recency.Remove(oldest);
+                    AddNewest(oldest);
+                }
+                else
+                {
+                    Evict(oldest);
+                }
             }
         }
     }

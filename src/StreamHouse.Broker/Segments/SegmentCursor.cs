@@ -46,6 +46,9 @@ internal sealed class SegmentCursor : IDisposable
 
     public bool IsAtEnd => Position >= _end;
 
+    /// <summary>The place of the current batch, for <see cref="MoveTo"/>.</summary>
+    public SegmentIndexEntry Entry => new((uint)(Offset - _row.BaseOffset), (uint)(Position - _row.Position), default);
+
     /// <summary>Header of the current batch, valid after <see cref="TryReadHead"/>.</summary>
     public BatchHead Head => _head;
 
@@ -76,6 +79,18 @@ internal sealed class SegmentCursor : IDisposable
     {
         _referenced?.Add(Position, _head);
         MoveNext();
+    }
+
+    /// <summary>Takes all remaining batches without reading their headers, if they are held and verified, and end within the limits.</summary>
+    public bool TryTakeRest(long positionMax, long offsetMax)
+    {
+        if (IsAtEnd || _end > positionMax || _row.EndOffset > offsetMax || _referenced is not null
+            || !IsHeld((int)(_end - Position)) || !IsVerified(_end))
+        {
+            return false;
+        }
+        (Position, Offset, _hasHead) = (_end, _row.EndOffset, false);
+        return true;
     }
 
     /// <summary>Loads the blocks that the last call needed. Releases blocks that end at or before <paramref name="keepFrom"/>.</summary>
@@ -138,7 +153,7 @@ internal sealed class SegmentCursor : IDisposable
         {
             return false;
         }
-        if (!IsVerified() && ComputeCrc() != _head.Crc)
+        if (!IsVerified(Position + _head.Size) && ComputeCrc() != _head.Crc)
         {
             throw Damaged(_head.Size, $"the checksum of the batch at offset {Offset} does not match");
         }
@@ -159,7 +174,7 @@ internal sealed class SegmentCursor : IDisposable
             {
                 continue;
             }
-            block.MarkVerified(start, end);
+            MarkVerified(block, from);
             BufferSlice stored = new(block.Buffer!, (int)(start - block.Start), (int)(end - start));
             if (_referenced is null)
             {
@@ -191,7 +206,7 @@ internal sealed class SegmentCursor : IDisposable
         }
         foreach (SegmentBlock block in _held)
         {
-            block.MarkVerified(from, Position);
+            MarkVerified(block, from);
         }
     }
 
@@ -232,7 +247,11 @@ internal sealed class SegmentCursor : IDisposable
         _held.Clear();
     }
 
-    private int IndexOf(long position) => (int)((position - _held[0].Start) / _cache.BlockBytesOf(_source));
+    // A slice that ends below its row's last offset never counts as verified to its end. Otherwise TryTakeRest would skip offsets.
+    private void MarkVerified(SegmentBlock block, long from) =>
+        block.MarkVerified(from, IsAtEnd && Offset != _row.EndOffset ? Position - _head.Size : Position);
+
+    private int IndexOf(long position) => (int)((position - _held[0].Start) >> int.Log2(_cache.BlockBytesOf(_source)));
 
     private bool IsHeld(int bytes)
     {
@@ -240,9 +259,8 @@ internal sealed class SegmentCursor : IDisposable
         return _held.Count > 0 && _held[0].Start <= Position && _held[^1].End >= _needTo;
     }
 
-    private bool IsVerified()
+    private bool IsVerified(long end)
     {
-        long end = Position + _head.Size;
         long at = Position;
         for (int i = IndexOf(at); end > _verifiedTo; i++)
         {

@@ -17,6 +17,7 @@ public sealed class SegmentReader
 
     private readonly SegmentCache _cache;
     private readonly SegmentTableCache _tables;
+    private readonly ReaderPositions _positions = new();
     private readonly BufferPool _pool;
     private readonly int _decompressedBytesMax;
 
@@ -37,13 +38,9 @@ public sealed class SegmentReader
     /// <summary>The least memory that a read from an object needs, however few bytes it returns.</summary>
     internal int BlockBytes => _cache.BlockBytes;
 
-    /// <summary>Most slices to pass to <see cref="TryReadAhead"/> at a time.</summary>
-    internal int ReadAheadMax => _cache.ReadAheadMax;
-
-    /// <summary>Starts to load a slice that a reader will need soon. Leaves out a damaged row, which the read itself reports.</summary>
+    /// <summary>Starts to load a slice that a reader will need soon.</summary>
     /// <returns>False if there is no room for more such slices.</returns>
-    internal bool TryReadAhead(SegmentRow row, bool isScattered = false) =>
-        row.Position >= 0 && row.Position < row.ObjectBytes && _cache.TryReadAhead(_cache.SourceOf(row, isScattered), row.Position);
+    internal bool TryReadAhead(SegmentRow row) => _cache.TryReadAhead(row, bytes: 1, isScattered: false);
 
     /// <summary>
     /// Adds complete batches to a response, beginning with the one that contains <paramref name="offset"/>. Each piece refers to a cache block. Only
@@ -93,7 +90,11 @@ public sealed class SegmentReader
             // Return the good batches. The next read begins at the damaged one and reports it.
         }
         cursor.Emit(first, target, _pool);
-        NextBlocks next = new(_cache, row, first, cursor.Position, cursor.Offset) { IsScattered = target.IsScattered };
+        if (!cursor.IsAtEnd && row.Length > WalkBytesMax)
+        {
+            _positions.Remember(row, cursor.Entry);
+        }
+        NextBlocks next = new(_cache, row, first, cursor.Entry) { IsScattered = target.IsScattered };
         target.Next = next;
         if (!_cache.IsLocal)
         {
@@ -164,7 +165,7 @@ public sealed class SegmentReader
             if (cursor.Head.NextOffset > offsetMin && (largest is null || cursor.Head.MaxTimestamp > largest))
             {
                 largest = cursor.Head.MaxTimestamp;
-                best = new SegmentIndexEntry((uint)(cursor.Offset - row.BaseOffset), (uint)(cursor.Position - row.Position), largest.Value);
+                best = cursor.Entry;
             }
             if (whole && largest >= row.MaxTimestamp)
             {
@@ -200,7 +201,11 @@ public sealed class SegmentReader
 
     private async ValueTask MoveToOffsetAsync(SegmentCursor cursor, SegmentRow row, long offset, CancellationToken ct)
     {
-        if (offset > row.BaseOffset && row.Length > WalkBytesMax)
+        if (_positions.Find(row, offset) is { } stop)
+        {
+            cursor.MoveTo(stop);
+        }
+        else if (offset > row.BaseOffset && row.Length > WalkBytesMax)
         {
             SegmentIndex index = await GetIndexAsync(row, ct);
             cursor.MoveTo(index[index.FindOffset(offset - row.BaseOffset)]);
@@ -248,7 +253,7 @@ public sealed class SegmentReader
     // Returns true when done, with `more` false. Returns false if the caller must load a block first.
     private static bool TryTake(SegmentCursor cursor, long first, int bytesMax, long end, out bool more)
     {
-        more = true;
+        more = !cursor.TryTakeRest(first + bytesMax, end);
         while (!cursor.IsAtEnd)
         {
             if (!cursor.TryReadHead())

@@ -207,6 +207,18 @@ public sealed class PartitionFetch
         Bytes += slice.Length;
     }
 
+    /// <summary>Lengthens the last slice, if this one follows it in the same buffer. It then needs no reference of its own.</summary>
+    internal bool TryExtend(BufferSlice slice)
+    {
+        if (_slices is not [.., var last] || last.Owner != slice.Owner || last.Offset + last.Length != slice.Offset)
+        {
+            return false;
+        }
+        _slices[^1] = new BufferSlice(last.Owner, last.Offset, last.Length + slice.Length);
+        Bytes += slice.Length;
+        return true;
+    }
+
     /// <summary>Stops counting the buffers. Call it before <see cref="Release"/>.</summary>
     /// <returns>The bytes of the buffers that no other answer uses.</returns>
     internal long LeaveBuffers()

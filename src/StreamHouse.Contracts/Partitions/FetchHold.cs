@@ -7,8 +7,21 @@ namespace StreamHouse.Contracts.Partitions;
 /// For one reader.
 /// </summary>
 /// <param name="bytesMax">The bytes reserved for the fetch.</param>
-internal sealed class FetchHold(int bytesMax)
+internal sealed class FetchHold(int bytesMax) : IDisposable
 {
+    private const int CopiedBytesMax = 16 << 10;
+    private const int FirstCopyBytes = 64 << 10;
+    private const int CopyBytes = 1 << 20;
+
+    private SharedBuffer? _copy;
+    private int _copied;
+
+    /// <summary>
+    /// Supplies buffers for copies of small batches. Null if none are copied. Among many partitions, each batch of one lies in another slab, so a few
+    /// would use up the reservation.
+    /// </summary>
+    public BufferPool? Copies { get; init; }
+
     /// <summary>Bytes held. The budget is charged with them.</summary>
     public long Bytes { get; private set; }
 
@@ -18,8 +31,32 @@ internal sealed class FetchHold(int bytesMax)
     /// <summary>Whether the reservation, and not the limits of the request, ended the read.</summary>
     public bool IsCut { get; private set; }
 
-    /// <summary>Whether the fetch may hold one more buffer. If not, sets <see cref="IsCut"/>.</summary>
-    public bool MayEnter(SharedBuffer buffer) => Room > 0 || buffer.IsInAnswer || Cut();
+    /// <summary>Whether the fetch may take one more batch of a tail. If not, sets <see cref="IsCut"/>.</summary>
+    public bool MayTake(BufferSlice batch) => Room > 0 || (IsCopied(batch) ? Fits(batch) : batch.Owner.IsInAnswer) || Cut();
+
+    /// <summary>Adds a copy of a tail's batch to a response. Returns false if the response should refer to the batch itself.</summary>
+    public bool TryAddCopy(PartitionFetch fetch, BufferSlice batch)
+    {
+        if (!IsCopied(batch))
+        {
+            return false;
+        }
+        if (_copy is null || !Fits(batch))
+        {
+            SharedBuffer next = Copies!.Rent(_copy is null ? FirstCopyBytes : CopyBytes);
+            _copy?.Release();
+            (_copy, _copied) = (next, 0);
+        }
+        BufferSlice copy = new(_copy, _copied, batch.Length);
+        batch.Span.CopyTo(copy.Span);
+        _copied += batch.Length;
+        if (!fetch.TryExtend(copy))
+        {
+            _copy.Retain();
+            fetch.Add(copy);
+        }
+        return true;
+    }
 
     /// <summary>Notes that the reservation is used up.</summary>
     /// <returns>Always false.</returns>
@@ -34,4 +71,15 @@ internal sealed class FetchHold(int bytesMax)
 
     /// <summary>Subtracts released bytes.</summary>
     public void Leave(long bytes) => Bytes -= bytes;
+
+    /// <summary>Ends the read. The response keeps its own references.</summary>
+    public void Dispose()
+    {
+        _copy?.Release();
+        _copy = null;
+    }
+
+    private bool IsCopied(BufferSlice batch) => Copies is not null && batch.Length < CopiedBytesMax;
+
+    private bool Fits(BufferSlice batch) => _copied + batch.Length <= _copy?.Capacity;
 }

@@ -27,6 +27,22 @@ internal static class ManifestSql
             """,
             Map, ("@topic", partition.Topic.Value), ("@partition", partition.Partition), ("@from", fromOffset), ("@limit", limit));
 
+    public static List<SegmentRow> ListPages(SqlSession session, IReadOnlyList<PageStart> starts, int limit) =>
+        session.Query(
+            // The bounds come first, so that each partition is one range of the key.
+            $"""
+            WITH pages AS MATERIALIZED (
+              SELECT w.t, w.p, w.f,
+                     (SELECT max(b.base_offset) FROM segments b WHERE b.topic_id = w.t AND b.partition = w.p AND b.base_offset <= w.f) AS low,
+                     (SELECT b.base_offset FROM segments b WHERE b.topic_id = w.t AND b.partition = w.p AND b.base_offset > w.f
+                       ORDER BY b.base_offset LIMIT 1 OFFSET @limit - 1) AS high
+                FROM {session.Dialect.RowsOf("@rows", ("t", session.Dialect.UuidType), ("p", "integer"), ("f", "bigint"))} AS w)
+            SELECT {Columns} FROM pages g CROSS JOIN segments s CROSS JOIN objects o
+             WHERE s.topic_id = g.t AND s.partition = g.p AND s.base_offset >= g.low AND s.base_offset < coalesce(g.high, {long.MaxValue})
+               AND s.end_offset > g.f AND o.id = s.object_id
+            """,
+            Map, ("@rows", SqlJson.Write(starts.Select(static start => (start.Partition, start.Offset)))), ("@limit", limit));
+
     public static Dictionary<TopicPartition, long> ReadBytes(SqlSession session) =>
         session.Query(
             // Cast back, because PostgreSQL sums bigint values into a numeric.

@@ -310,6 +310,10 @@ public sealed partial class SqlMetadataStore : IMetadataStore, IOwnerStore, IAcc
         await _sql.ReadAsync(s => ManifestSql.List(s, partition, fromOffset, limit), ct);
 
     /// <inheritdoc/>
+    public async Task<IReadOnlyList<SegmentRow>> ListSegmentPagesAsync(IReadOnlyList<PageStart> starts, int limit, CancellationToken ct) =>
+        await _sql.ReadAsync(s => ManifestSql.ListPages(s, starts, limit), ct);
+
+    /// <inheritdoc/>
     public async Task<IReadOnlyList<AbortedTransaction>> ListAbortedAsync(TopicPartition partition, long fromOffset, long toOffset, CancellationToken ct) =>
         await _sql.ReadAsync(s => PartitionTransactionSql.ListAborted(s, partition, fromOffset, toOffset), ct);
 

@@ -231,18 +231,20 @@ internal sealed partial class SqlJson : JsonSerializerContext
         JsonSerializer.Serialize(texts.Select(t => new[] { t }).ToArray(), Default.StringArrayArray);
 
     /// <summary>The document for <see cref="SqlDialect.RowsOf"/> with topic, partition and epoch of each lease, in the order of their keys.</summary>
-    public static string Write(IEnumerable<HeldLease> leases)
+    public static string Write(IEnumerable<HeldLease> leases) => Write(leases.Select(static lease => (lease.Partition, lease.Epoch)));
+
+    public static string Write(IEnumerable<(TopicPartition Partition, long Number)> rows)
     {
         ArrayBufferWriter<byte> document = new();
         using (Utf8JsonWriter json = new(document))
         {
             json.WriteStartArray();
-            foreach (HeldLease lease in leases.OrderBy(l => l.Partition.Topic.Value).ThenBy(l => l.Partition.Partition))
+            foreach ((TopicPartition partition, long number) in rows.OrderBy(l => l.Partition.Topic.Value).ThenBy(l => l.Partition.Partition))
             {
                 json.WriteStartArray();
-                json.WriteStringValue(lease.Partition.Topic.Value);
-                json.WriteNumberValue(lease.Partition.Partition);
-                json.WriteNumberValue(lease.Epoch);
+                json.WriteStringValue(partition.Topic.Value);
+                json.WriteNumberValue(partition.Partition);
+                json.WriteNumberValue(number);
                 json.WriteEndArray();
             }
             json.WriteEndArray();

@@ -7,6 +7,8 @@ internal sealed class CountingBudget : IFetchBudget
 {
     public bool IsFull { get; init; }
 
+    public int GrantMax { get; set; } = int.MaxValue;
+
     public int Granted { get; private set; }
 
     public long Held { get; private set; }
@@ -14,6 +16,7 @@ internal sealed class CountingBudget : IFetchBudget
     public ValueTask<int> ReserveAsync(int bytesMax, TimeSpan wait, CancellationToken ct)
     {
         Granted++;
+        bytesMax = Math.Min(bytesMax, GrantMax);
         Held += IsFull ? 0 : bytesMax;
         return ValueTask.FromResult(IsFull ? 0 : bytesMax);
     }

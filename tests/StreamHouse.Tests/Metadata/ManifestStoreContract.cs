@@ -99,6 +99,27 @@ public abstract class ManifestStoreContract : MetadataStoreContract
     }
 
     [Fact]
+    public async Task Pages_of_many_partitions_equal_their_single_lists()
+    {
+        Lease[] leases = await LedPartitionsAsync(6);
+        for (int from = 0; from < 50; from += 10)
+        {
+            await Store.CommitAsync(Commit(Id(1), [.. leases[..5].Select(l => Slice(l.Partition, l.Epoch, from, from + 10))]), Ct);
+        }
+        PageStart[] starts = [.. leases.Zip((long[])[0, 10, 19, 49, 50, 0], (lease, offset) => new PageStart(lease.Partition, offset))];
+
+        foreach (int limit in (int[])[1, 2, 100])
+        {
+            IReadOnlyList<SegmentRow> pages = await Store.ListSegmentPagesAsync(starts, limit, Ct);
+            foreach (PageStart start in starts)
+            {
+                pages.Where(row => row.Partition == start.Partition).OrderBy(row => row.BaseOffset).ToArray()
+                    .ShouldBe([.. await Store.ListSegmentsAsync(start.Partition, start.Offset, limit, Ct)]);
+            }
+        }
+    }
+
+    [Fact]
     public async Task The_same_commit_again_tells_the_same_and_changes_nothing()
     {
         Lease[] leases = await LedPartitionsAsync(2);

@@ -64,12 +64,7 @@ internal sealed class KeySampler(TieredReader tiered, TimeProvider clock)
     private async Task SampleObjectsAsync(PartitionWriter writer, long from, KeyCounts counts, CancellationToken limit)
     {
         FetchPartition wanted = new(writer.Partition, Math.Max(from, writer.Describe().LogStartOffset), StoredBytesMax);
-        PartitionFetch fetch = writer.Read(wanted, StoredBytesMax, wholeFirst: true, hold: null, out bool belowTail);
-        if (belowTail)
-        {
-            ReadLimit time = new(clock, clock.GetTimestamp(), 1, TimeSpan.FromMilliseconds(200));
-            fetch = await tiered.ReadAsync(writer, wanted, fetch, StoredBytesMax, wholeFirst: true, time, limit);
-        }
+        PartitionFetch fetch = await ObjectRounds.ReadOneAsync(tiered, writer, wanted, clock, limit);
         FetchResult read = new([fetch]);
         try
         {

@@ -23,13 +23,8 @@ internal sealed class LogProbe(TieredReader tiered, BufferPool buffers, int deco
     public FailureLatch Latch => buffers.Latch;
 
     /// <summary>Reads a led partition from its tail or its objects. The caller must release the result.</summary>
-    public async Task<PartitionFetch> ReadAsync(PartitionWriter writer, long offset, int bytes, CancellationToken ct)
-    {
-        FetchPartition wanted = new(writer.Partition, offset, bytes);
-        PartitionFetch fetch = writer.Read(wanted, bytes, wholeFirst: true, hold: null, out bool belowTail);
-        ReadLimit time = new(clock, clock.GetTimestamp(), 1, TimeSpan.FromSeconds(1));
-        return belowTail ? await tiered.ReadAsync(writer, wanted, fetch, bytes, wholeFirst: true, time, ct) : fetch;
-    }
+    public Task<PartitionFetch> ReadAsync(PartitionWriter writer, long offset, int bytes, CancellationToken ct) =>
+        ObjectRounds.ReadOneAsync(tiered, writer, new FetchPartition(writer.Partition, offset, bytes), clock, ct);
 
     /// <summary>Finds the last visible record of a led partition, or else its gap. Null if it has neither.</summary>
     /// <exception cref="BrokerException">The partition cannot be read.</exception>

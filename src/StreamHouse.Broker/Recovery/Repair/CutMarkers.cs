@@ -92,12 +92,7 @@ internal sealed class CutMarkers(BrokerPorts ports, TieredReader tiered)
     private async Task<bool> HasFirstSequenceAsync(PartitionWriter partition, long offset)
     {
         FetchPartition wanted = new(partition.Partition, offset, 1);
-        PartitionFetch fetch = partition.Read(wanted, 1, wholeFirst: true, hold: null, out bool belowTail);
-        if (belowTail)
-        {
-            ReadLimit time = new(ports.Clock, ports.Clock.GetTimestamp(), 1, TimeSpan.Zero);
-            fetch = await tiered.ReadAsync(partition, wanted, fetch, 1, wholeFirst: true, time, CancellationToken.None);
-        }
+        PartitionFetch fetch = await ObjectRounds.ReadOneAsync(tiered, partition, wanted, ports.Clock, CancellationToken.None);
         using FetchResult read = new([fetch]);
         if (fetch.Bytes == 0)
         {

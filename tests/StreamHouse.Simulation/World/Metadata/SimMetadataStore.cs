@@ -213,6 +213,9 @@ internal sealed partial class SimMetadataStore(SimDatabase database, SimProcess 
     public Task<IReadOnlyList<SegmentRow>> ListSegmentsAsync(TopicPartition partition, long fromOffset, int limit, CancellationToken ct) =>
         CallAsync(nameof(ListSegmentsAsync), s => s.ListSegmentsAsync(partition, fromOffset, limit, ct), ct);
 
+    public Task<IReadOnlyList<SegmentRow>> ListSegmentPagesAsync(IReadOnlyList<PageStart> starts, int limit, CancellationToken ct) =>
+        CallAsync(nameof(ListSegmentPagesAsync), s => s.ListSegmentPagesAsync(starts, limit, ct), ct);
+
     public Task<IReadOnlyDictionary<TopicPartition, long>> ReadSliceBytesAsync(CancellationToken ct) =>
         CallAsync(nameof(ReadSliceBytesAsync), s => s.ReadSliceBytesAsync(ct), ct);
 
