@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Metadata;
@@ -54,5 +55,7 @@ public sealed record ReplicaChange(TopicPartition Partition, long Group, Replica
 public sealed record Refounding(HeldLease Lease, long TieredEndOffset, long EndOffset, ReplicaSet Replicas, IReadOnlyList<long> Producers)
 {
     /// <summary>Whether the old group has acknowledged nothing. Transactions and offsets then stay as they are.</summary>
+    /// <remarks>A node of an older version refuses a call with this field.</remarks>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsLossless { get; init; }
 }

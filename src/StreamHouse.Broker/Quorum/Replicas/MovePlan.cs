@@ -54,7 +54,7 @@ internal static class MovePlan
     public static IEnumerable<(Lease Row, ReplicaSet Replicas)> Refound(ClusterView view)
     {
         Lazy<Placement> placement = new(() => new Placement(view));
-        foreach (Lease row in view.Leases.Where(CannotOpen).OrderBy(row => row.GroupId).Take(RepairsMax))
+        foreach (Lease row in view.Leases.Where(CannotOpen).OrderBy(row => row.GroupId))
         {
             List<int> holders = row.Replicas!.WantedHolders();
             holders.FindAll(IsLost).ForEach(lost => placement.Value.TryReplace(holders, lost, HeirOf(view, lost)));

@@ -1,0 +1,65 @@
+using System.Reflection;
+using System.Text;
+using Microsoft.Extensions.Logging.Abstractions;
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Quorum.Replication;
+using StreamHouse.Broker.Remote;
+using StreamHouse.Replication.Routing;
+using StreamHouse.Tests.Balancing;
+
+namespace StreamHouse.Tests.Quorums;
+
+/// <summary>A partition gets a new group if its founders are lost before its first lease. The scenario "lost founders" runs the whole.</summary>
+public sealed class UnopenedPartitionsTests
+{
+    [Fact]
+    public void An_operators_recovery_has_no_field_that_an_older_leader_refuses()
+    {
+        Refounding plan = new(new HeldLease(new(new(PaperFleet.IdOf(1)), 0), 1), 0, 0, ReplicaSet.Found([1]), []);
+
+        ReadOnlyMemory<byte> call = MetadataMethod.Of(nameof(IReplicaStore.RefoundAsync)).WriteCall([plan, CancellationToken.None]);
+
+        Encoding.UTF8.GetString(call.Span).ShouldNotContain("IsLossless");
+    }
+
+    [Fact]
+    public async Task A_new_group_is_announced_although_a_later_survey_fails()
+    {
+        (int founded, int announced) = (0, 0);
+        IReplicaStore store = Stub.Of<IReplicaStore>(() => Task.FromResult(++founded > 0));
+        IPeerCalls peers = Stub.Of<IPeerCalls>(() => Task.FromResult(founded > 0 ? null : """{"Lags":[],"Logs":[]}"""u8.ToArray()));
+        UnopenedPartitions unopened = new(store, new(null, peers, _ => []), () => Task.FromResult(++announced), NullLogger.Instance, null!);
+
+        await unopened.TryRefoundAsync(new PaperFleet(3).Replicate([1, 8, 9], 0, 0).View, default);
+
+        (founded, announced).ShouldBe((1, 1));
+    }
+
+    [Fact]
+    public async Task A_survivor_with_records_leaves_the_decision_to_an_operator()
+    {
+        int founded = 0;
+        IReplicaStore store = Stub.Of<IReplicaStore>(() => Task.FromResult(++founded > 0));
+        IPeerCalls peers = Stub.Of<IPeerCalls>(() => Task.FromResult("""{"Lags":[],"Logs":[{"EndOffset":5}]}"""u8.ToArray()));
+        UnopenedPartitions unopened = new(store, new(null, peers, _ => []), () => Task.CompletedTask, NullLogger.Instance, new());
+
+        (await unopened.TryRefoundAsync(new PaperFleet(3).Replicate([1, 8, 9], 0, 0).View, default)).ShouldBeTrue();
+
+        founded.ShouldBe(0);
+    }
+
+#pragma warning disable CA1852 // The proxy derives from it.
+    internal class Stub : DispatchProxy
+    {
+        private Func<object> _answer = null!;
+
+        public static T Of<T>(Func<object> answer)
+        {
+            T proxy = Create<T, Stub>();
+            ((Stub)(object)proxy!)._answer = answer;
+            return proxy;
+        }
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => _answer();
+    }
+}
