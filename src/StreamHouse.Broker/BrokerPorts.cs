@@ -33,6 +33,9 @@ public sealed record BrokerPorts(
     /// <summary>Allocates pinned memory on huge pages, for the buffers that a disk fills. Null if the engine must not use any.</summary>
     public Func<int, ArraySegment<byte>>? AllocateHugePages { get; init; }
 
+    /// <summary>Lets the system back memory that the engine needs soon. It must neither block nor change the content.</summary>
+    public Action<Memory<byte>>? PrepareMemory { get; init; }
+
     /// <summary>Whether the clock is right even if it is days away from the last run. By default, such a gap pauses expiry for an hour.</summary>
     public bool TrustsClock { get; init; }
 

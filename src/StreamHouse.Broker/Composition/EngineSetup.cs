@@ -24,7 +24,10 @@ internal sealed record EngineSetup(BrokerPorts Ports, BrokerOptions Options, Buf
         };
         ports = ports with { Clock = clock, Objects = new MeteredObjectStore(ports.Objects, ports.Metrics, clock) };
         FailureLatch latch = new(ports.Loggers.CreateLogger<LocalBroker>());
-        BufferPool buffers = new(options.PooledBytesMax, ports.FreeMemory) { Latch = latch, AllocateHugePages = ports.AllocateHugePages };
+        BufferPool buffers = new(options.PooledBytesMax, ports.FreeMemory)
+        {
+            Latch = latch, Arena = ports.AllocateHugePages is { } allocate ? new(allocate, ports.FreeMemory, ports.PrepareMemory) : null,
+        };
         return new EngineSetup(ports, options, buffers, latch, await BrokerStart.RunAsync(ports, options, alone, sole, stores, buffers, ct));
     }
 }

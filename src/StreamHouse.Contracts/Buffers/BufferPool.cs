@@ -19,7 +19,6 @@ public sealed class BufferPool
     private readonly int[] _unused = new int[LargestShift - SmallestShift + 1];
     private readonly long _bytesMax;
     private readonly Action<Memory<byte>>? _freeing;
-    private readonly HugePageArena? _arena;
     private long _bytes;
 
     /// <param name="bytesMax">The limit in bytes of rented and idle arrays up to which arrays are pooled; at least 0.</param>
@@ -40,11 +39,8 @@ public sealed class BufferPool
     /// <summary>Fails when a buffer is used after its last release, because its memory may have another owner by then.</summary>
     public FailureLatch Latch { get; init; } = new();
 
-    /// <summary>Supplies the memory for a <see cref="HugePageArena"/>. Null if each buffer is an array of its own.</summary>
-    internal Func<int, ArraySegment<byte>>? AllocateHugePages
-    {
-        init => _arena = value is null ? null : new HugePageArena(value, _freeing);
-    }
+    /// <summary>Null if each buffer is an array of its own.</summary>
+    internal HugePageArena? Arena { get; init; }
 
     /// <summary>The size in bytes of all arrays, rented and idle.</summary>
     public long Bytes => Interlocked.Read(ref _bytes);
@@ -126,7 +122,7 @@ public sealed class BufferPool
         return Interlocked.Add(ref _bytes, -buffer.Capacity);
     }
 
-    private HugePageArena? ArenaOf(int bytes) => bytes == HugePageArena.BufferBytes ? _arena : null;
+    private HugePageArena? ArenaOf(int bytes) => bytes == HugePageArena.BufferBytes ? Arena : null;
 
     private bool TryTakeIdle(int shift, [NotNullWhen(true)] out SharedBuffer? buffer)
     {

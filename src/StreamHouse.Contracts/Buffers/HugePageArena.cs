@@ -9,7 +9,8 @@ namespace StreamHouse.Contracts.Buffers;
 /// </summary>
 /// <param name="allocate">Returns pinned memory that begins at a huge page.</param>
 /// <param name="freeing">Gives unused memory back to the operating system.</param>
-internal sealed class HugePageArena(Func<int, ArraySegment<byte>> allocate, Action<Memory<byte>>? freeing)
+/// <param name="preparing">Gets the page of the next buffer. Its first use would otherwise stall an append for milliseconds.</param>
+internal sealed class HugePageArena(Func<int, ArraySegment<byte>> allocate, Action<Memory<byte>>? freeing, Action<Memory<byte>>? preparing = null)
 {
     public const int BufferBytes = AlignedMemory.HugePageBytes / 2;
 
@@ -38,6 +39,10 @@ internal sealed class HugePageArena(Func<int, ArraySegment<byte>> allocate, Acti
             if (chunk.Free == 0)
             {
                 _withRoom.Remove(chunk);
+            }
+            else if (chunk.Halves == 0 && chunk == _withRoom[^1])
+            {
+                preparing?.Invoke(chunk.Memory.Slice(BitOperations.TrailingZeroCount(chunk.Free) * BufferBytes, AlignedMemory.HugePageBytes));
             }
             return chunk.Memory.Slice(index * BufferBytes, BufferBytes);
         }

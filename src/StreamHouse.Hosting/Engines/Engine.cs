@@ -152,6 +152,7 @@ internal sealed class Engine : IAsyncDisposable
             metrics, logs)
         {
             FreeMemory = MemoryPages.Release,
+            PrepareMemory = MemoryPages.Prepare,
             AllocateHugePages = MemoryPages.HasHugePages ? MemoryPages.AllocateForDisk : null,
             CacheReads = OpenCache(host, metrics, undo),
             Tracer = tracer,

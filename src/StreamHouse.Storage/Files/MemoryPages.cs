@@ -9,6 +9,7 @@ public static partial class MemoryPages
 {
     private const int DontNeed = 4;
     private const int HugePage = 14;
+    private const int PopulateWrite = 23;
 
     /// <summary>Whether this system may have transparent huge pages of the usual size.</summary>
     public static bool HasHugePages => OperatingSystem.IsLinux() && Environment.SystemPageSize == AlignedMemory.AlignmentBytes;
@@ -32,21 +33,27 @@ public static partial class MemoryPages
     /// <summary>
     /// Frees the memory pages that lie completely inside an unused array. The array can be used again, but its content is lost. Linux only.
     /// </summary>
-    public static unsafe void Release(Memory<byte> unused)
+    public static void Release(Memory<byte> unused) => Advise(unused, DontNeed);
+
+    /// <summary>Lets a thread of the pool take the page faults of memory that is needed soon. The content stays. From Linux 5.14 on.</summary>
+    public static void Prepare(Memory<byte> needed) =>
+        ThreadPool.UnsafeQueueUserWorkItem(static memory => Advise(memory, PopulateWrite), needed, preferLocal: false);
+
+    private static unsafe void Advise(Memory<byte> memory, int advice)
     {
         if (!OperatingSystem.IsLinux())
         {
             return;
         }
         // The pin also keeps the array alive. Otherwise the collector could reuse its memory during the call.
-        using MemoryHandle pin = unused.Pin();
+        using MemoryHandle pin = memory.Pin();
         nuint page = (nuint)Environment.SystemPageSize;
         nuint first = ((nuint)pin.Pointer + page - 1) / page * page;
-        nuint end = ((nuint)pin.Pointer + (nuint)unused.Length) / page * page;
+        nuint end = ((nuint)pin.Pointer + (nuint)memory.Length) / page * page;
         if (first < end)
         {
-            // This is only advice: if it fails, the collector frees the memory later.
-            _ = madvise(first, end - first, DontNeed);
+            // This is only advice: if it fails, the same happens later.
+            _ = madvise(first, end - first, advice);
         }
     }
 

@@ -1,3 +1,4 @@
+using Grpc.Core;
 using StreamHouse.Rpc.Wire;
 
 namespace StreamHouse.Tests.Rpc;
@@ -20,6 +21,20 @@ public sealed class GatheringStreamTests
         await large;
 
         network.Sizes.ShouldBe([10, 30, 100_000]);
+    }
+
+    [Fact]
+    public async Task Requests_that_announce_more_leave_with_the_last_one()
+    {
+        using SlowStream network = new();
+        using GatheringStream stream = new(network);
+
+        for (int left = 2; left >= 0; left--)
+        {
+            await GatheringStream.WriteAsync(new FlushingCall(stream), new byte[10], hasMore: left > 0);
+        }
+
+        network.Sizes.ShouldBe([30]);
     }
 
     [Fact]
@@ -61,6 +76,15 @@ public sealed class GatheringStreamTests
     {
         await stream.WriteAsync(bytes);
         await stream.FlushAsync();
+    }
+
+    private sealed class FlushingCall(Stream stream) : IClientStreamWriter<byte[]>
+    {
+        public WriteOptions? WriteOptions { get; set; }
+
+        public Task WriteAsync(byte[] message) => SendAsync(stream, message);
+
+        public Task CompleteAsync() => Task.CompletedTask;
     }
 
     private sealed class SlowStream : MemoryStream

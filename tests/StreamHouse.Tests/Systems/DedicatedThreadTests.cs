@@ -1,9 +1,7 @@
 using System.Collections.Concurrent;
 using StreamHouse.Contracts.Threading;
-using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Files.Systems;
 using StreamHouse.Storage.NodeLogs;
-using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Systems;
 

@@ -22,7 +22,7 @@ public sealed class LargeBufferTests : IDisposable
     [Fact]
     public void Buffers_that_share_huge_pages_keep_their_bytes_while_others_are_freed()
     {
-        BufferPool pool = new(bytesMax: 0, MemoryPages.Release) { AllocateHugePages = MemoryPages.AllocateForDisk };
+        BufferPool pool = new(bytesMax: 0, MemoryPages.Release) { Arena = new(MemoryPages.AllocateForDisk, MemoryPages.Release, MemoryPages.Prepare) };
 
         Parallel.For(1, 5, thread =>
         {
@@ -93,6 +93,19 @@ public sealed class LargeBufferTests : IDisposable
         int read = await store.ReadAsync("key", position, buffer, Ct);
 
         buffer.Span[..read].SequenceEqual(stored.AsSpan(position, Math.Min(length, stored.Length - position))).ShouldBeTrue();
+    }
+
+    [Fact]
+    public void The_next_page_is_prepared_once_the_last_one_is_used_up()
+    {
+        List<Memory<byte>> prepared = [];
+        HugePageArena arena = new(bytes => new byte[bytes], freeing: null, prepared.Add);
+        arena.Take();
+        prepared.ShouldBeEmpty();
+
+        arena.Take();
+
+        prepared.ShouldHaveSingleItem().Span.Overlaps(arena.Take()).ShouldBeTrue();
     }
 
     [Fact]
