@@ -124,6 +124,9 @@ internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, F
             BufferSlice slice = Tail[i].Slice;
             slice.Owner.Retain();
             batches.Add(slice);
+
+            // The caller reads all headers next, while appends wait for the partition's lock.
+            ProcessorCache.Prefetch(slice.Span, bytesMax: 128);
             bytes += slice.Length;
             uncompressedBytes += Tail[i].UncompressedBytes > 0 ? Tail[i].UncompressedBytes : null;
             SealedEnd = Tail[i].EndOffset;
@@ -182,6 +185,10 @@ internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, F
             if (!fits && !(wholeFirst && fetch.Bytes == 0))
             {
                 break;
+            }
+            if (fetch.Hold is { Copies: not null } && i + 2 < Tail.Count)
+            {
+                ProcessorCache.Prefetch(Tail[i + 2].Slice.Span, bytesMax: 2048);
             }
             if (fetch.Hold?.TryAddCopy(fetch, slice) != true)
             {

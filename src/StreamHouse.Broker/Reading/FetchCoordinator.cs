@@ -197,7 +197,7 @@ internal sealed class FetchCoordinator(
         if (objects is not null)
         {
             await objects.FinishAsync(total, ct);
-            objects.Conclude();
+            objects.Conclude(results.Count(static result => result.IsBelowTail));
             foreach (ObjectRead read in objects.Reads)
             {
                 results[read.Index] = await CompleteAsync(read.Source, read.Wanted, read.Fetch, mayRead, ct);

@@ -83,7 +83,10 @@ internal sealed class ObjectRounds(TieredReader tiered, FetchRequest request, in
             return;
         }
         _total = total;
-        for (_preparedEnd = index; _preparedEnd < request.Partitions.Count && _wishes.Count < WishesMax; _preparedEnd++)
+
+        // A small response would use few of the rows.
+        int wishesMax = Math.Clamp(bytesMax / (WideBytesMin / WishesMax), 2 * NarrowPartitionsMax, WishesMax);
+        for (_preparedEnd = index; _preparedEnd < request.Partitions.Count && _wishes.Count < wishesMax; _preparedEnd++)
         {
             FetchPartition wanted = request.Partitions[_preparedEnd] with { Isolation = request.Isolation };
             IFetchSource? source = request.Refused?[_preparedEnd] is null ? remote?[_preparedEnd] ?? find(wanted.Partition) : null;
@@ -120,15 +123,19 @@ internal sealed class ObjectRounds(TieredReader tiered, FetchRequest request, in
     }
 
     /// <summary>Completes the responses for a client: they get the newest marks, and will prepare its next fetch.</summary>
-    public void Conclude()
+    /// <param name="belowTail">The number of the request's partitions whose offsets are in objects.</param>
+    public void Conclude(int belowTail)
     {
+        // Java's client asks for the other partitions first. If they are many, the next blocks of these would leave the cache unused.
+        bool returnsSoon = Reads.Count >= 0.4 * belowTail;
         foreach (ObjectRead read in Reads)
         {
             if (read.Fetch.Bytes > 0)
             {
                 // Ask the writer that was read. The topic may be deleted by now, or the partition may have a new writer.
                 read.Fetch.RefreshEnds(read.Source.Describe());
-                tiered.Loader.Follow(read, Math.Min(read.Wanted.BytesMax, bytesMax), loadsNow: Reads.Count > NarrowPartitionsMax);
+                tiered.Loader.Follow(
+                    read.Fetch, Math.Min(read.Wanted.BytesMax, bytesMax), returnsSoon ? read.Slices : 0, loadsNow: Reads.Count > NarrowPartitionsMax);
             }
         }
     }
@@ -138,7 +145,14 @@ internal sealed class ObjectRounds(TieredReader tiered, FetchRequest request, in
         (int before, long offset) = (read.Fetch.Bytes, read.Offset);
         long others = _total - before;
         int limit = (int)Math.Clamp(bytesMax - others, 0, Math.Max(0, read.Wanted.BytesMax));
-        bool isWhole = await tiered.ReadSliceAsync(read, limit, wholeFirst: _total == 0, ct);
+
+        // Slices that compaction has emptied do not count. A response without records would not move the reader.
+        bool isWhole;
+        do
+        {
+            isWhole = await tiered.ReadSliceAsync(read, limit, wholeFirst: _total == 0, ct);
+        }
+        while (isWhole && read.Fetch.Bytes == 0 && read.Offset < read.End && HasRoom(_total));
 
         // The fetch must not wait for records that are already there, so it reads on into the tail.
         if (isWhole && read.Offset >= read.End && read.Fetch.Bytes > 0 && others + read.Fetch.Bytes < request.BytesMin

@@ -74,14 +74,15 @@ internal sealed class SliceLoader(ManifestCache manifest, SegmentCache blocks)
     }
 
     /// <summary>Lets a response prepare the slices that follow it, once it is sent.</summary>
-    /// <param name="read">A finished read.</param>
+    /// <param name="fetch">The response of a partition.</param>
     /// <param name="bytesMax">The most that the next fetch will read of its partition.</param>
+    /// <param name="slices">The most small slices to load.</param>
     /// <param name="loadsNow">Whether the blocks are so many that they must load while the response is sent.</param>
-    public void Follow(ObjectRead read, int bytesMax, bool loadsNow)
+    public void Follow(PartitionFetch fetch, int bytesMax, int slices, bool loadsNow)
     {
-        if (read.Fetch.Next is NextBlocks next)
+        if (fetch.Next is NextBlocks next)
         {
-            next.Follow(manifest, bytesMax, read.Slices);
+            next.Follow(manifest, bytesMax, slices);
             if (loadsNow || !blocks.IsLocal)
             {
                 next.Load();

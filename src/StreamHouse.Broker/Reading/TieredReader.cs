@@ -41,7 +41,9 @@ internal sealed class TieredReader(IManifestStore manifest, ManifestCache rows, 
 
                 // At least one block, because a read holds that much anyway.
                 int room = fetch.Hold is { } hold ? Math.Min(left, Math.Max(hold.Room, segments.BlockBytes)) : left;
-                if (!wasListed)
+
+                // The rounds know neither of new rows, nor of the slices that compaction has emptied.
+                if (!wasListed || fetch is { Bytes: 0, Records: > 0 })
                 {
                     Loader.Load([new SliceWish(fetch.Partition, offset, room, fetch.IsScattered)], room, fetch.Hold?.Room ?? long.MaxValue);
                 }
@@ -52,13 +54,8 @@ internal sealed class TieredReader(IManifestStore manifest, ManifestCache rows, 
                 {
                     fetch.Hold!.Cut();
                 }
-
-                // Slices that compaction has emptied do not count. A response without records would not move the reader.
-                if (slice.Bytes > 0 || !isWhole || read.Offset >= read.End)
-                {
-                    read.Slices += slice.Bytes > 0 ? 1 : 0;
-                    return isWhole;
-                }
+                read.Slices += slice.Bytes > 0 ? 1 : 0;
+                return isWhole;
             }
             catch (Exception e) when (e is BrokerException { Code: BrokerErrorCode.DataDamaged } && !read.IsRefreshed)
             {

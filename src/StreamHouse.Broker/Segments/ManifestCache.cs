@@ -19,7 +19,8 @@ internal sealed class ManifestCache(IManifestStore store, ManifestCacheOptions o
     private const double CompactedAgeMaxMs = 60_000;
 
     private const int PagesPerQuery = 256;
-    private const int SharedRowsMax = 16_384;
+    private const int SharedRows = 1024;
+    private const int SharedPageRowsMin = 16;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<TopicPartition, LinkedListNode<Page>> _pages = [];
@@ -51,7 +52,8 @@ internal sealed class ManifestCache(IManifestStore store, ManifestCacheOptions o
     public async Task ListAsync(IEnumerable<PageStart> starts, CancellationToken ct)
     {
         PageStart[] distinct = [.. starts.DistinctBy(static start => start.Partition).Take(options.PagesMax)];
-        int limit = Math.Clamp(Math.Min(SharedRowsMax, options.RowsMax) / distinct.Length, 1, options.RowsPerPage);
+        int wanted = Math.Max(SharedPageRowsMin, SharedRows / distinct.Length);
+        int limit = Math.Clamp(Math.Min(wanted, options.RowsMax / distinct.Length), 1, options.RowsPerPage);
         await TaskWaits.AllAsync(distinct.Chunk(PagesPerQuery).Select(some => TryListAsync(some, limit, ct)));
     }
 

@@ -23,7 +23,7 @@ internal sealed class NextBlocks(SegmentCache cache, SegmentRow row, long from, 
     /// <summary>Includes the following slices, for a fetch that is like the last one.</summary>
     /// <param name="manifest">Has their rows, if they are cached.</param>
     /// <param name="bytesMax">The last fetch's limit for the partition.</param>
-    /// <param name="slices">The number of slices that it has read.</param>
+    /// <param name="slices">The most small slices to include.</param>
     public void Follow(ManifestCache manifest, int bytesMax, int slices) =>
         (_manifest, _bytesMax, _smallSlicesMax) = (manifest, bytesMax, IsScattered ? 0 : slices);
 

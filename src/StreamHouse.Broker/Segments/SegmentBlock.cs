@@ -29,11 +29,11 @@ internal sealed class SegmentBlock(SegmentSource source, long start, int length)
     /// <summary>The reason why loading failed.</summary>
     public BrokerException? Failure { get; set; }
 
-    /// <summary>Whether the block was read ahead and no caller has requested it yet.</summary>
+    /// <summary>Whether a reader will soon need the block, and has not requested it yet.</summary>
     public bool IsReadAhead { get; set; }
 
-    /// <summary>Whether the block has escaped one eviction, because its reader had not come yet.</summary>
-    public bool WasSpared { get; set; }
+    /// <summary>How many evictions the block has escaped, because its reader had not come yet.</summary>
+    public int TimesSpared { get; set; }
 
     /// <summary>Number of <see cref="SegmentCache.DropIdle"/> calls before the last use.</summary>
     public int LastRound { get; set; }

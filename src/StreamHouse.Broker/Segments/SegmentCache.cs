@@ -15,6 +15,7 @@ public sealed class SegmentCache : IDisposable
     // Reading a block from a bucket again costs more than memory for some seconds.
     private const int IdleRounds = 3;
     private const int NarrowBlockBytes = 64 * 1024;
+    private const int SparesMax = 3;
 
     private readonly Lock _lock = new();
     private readonly IObjectStore _store;
@@ -190,13 +191,14 @@ public sealed class SegmentCache : IDisposable
                 return false;
             }
             SegmentBlock block = FindOrAdd(source, StartOf(source, position), out bool added);
-            if (!added)
+
+            // A cached block is marked too. Otherwise the later blocks of the same reader could evict it.
+            if (!block.IsReadAhead && (added || block.Buffer is not null))
             {
-                return true;
+                (block.IsReadAhead, block.TimesSpared) = (true, 0);
+                _readAheads++;
             }
-            block.IsReadAhead = true;
-            _readAheads++;
-            toStart = Admit(block);
+            toStart = added ? Admit(block) : null;
         }
         Start(toStart);
         return true;
@@ -387,9 +389,9 @@ public sealed class SegmentCache : IDisposable
             while (_bytes > _options.BytesMax && _recency.Oldest is { } oldest)
             {
                 // Otherwise a few readers would evict each other's next blocks, and each would be loaded twice.
-                if (oldest is { IsReadAhead: true, WasSpared: false })
+                if (oldest is { IsReadAhead: true, TimesSpared: < SparesMax })
                 {
-                    oldest.WasSpared = true;
+                    oldest.TimesSpared++;
                     _recency.Remove(oldest);
                     AddNewest(oldest);
                 }

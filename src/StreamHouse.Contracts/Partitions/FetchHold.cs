@@ -32,7 +32,7 @@ internal sealed class FetchHold(int bytesMax) : IDisposable
     public bool IsCut { get; private set; }
 
     /// <summary>Whether the fetch may take one more batch of a tail. If not, sets <see cref="IsCut"/>.</summary>
-    public bool MayTake(BufferSlice batch) => Room > 0 || (IsCopied(batch) ? Fits(batch) : batch.Owner.IsInAnswer) || Cut();
+    public bool MayTake(BufferSlice batch) => Room > 0 || batch.Owner.IsInAnswer || (IsCopied(batch) && Fits(batch)) || Cut();
 
     /// <summary>Adds a copy of a tail's batch to a response. Returns false if the response should refer to the batch itself.</summary>
     public bool TryAddCopy(PartitionFetch fetch, BufferSlice batch)
@@ -43,7 +43,7 @@ internal sealed class FetchHold(int bytesMax) : IDisposable
         }
         if (_copy is null || !Fits(batch))
         {
-            SharedBuffer next = Copies!.Rent(_copy is null ? FirstCopyBytes : CopyBytes);
+            SharedBuffer next = Copies!.Rent(_copy is null ? FirstCopyBytes : Math.Min(2 * _copy.Capacity, CopyBytes));
             _copy?.Release();
             (_copy, _copied) = (next, 0);
         }
@@ -79,7 +79,9 @@ internal sealed class FetchHold(int bytesMax) : IDisposable
         _copy = null;
     }
 
-    private bool IsCopied(BufferSlice batch) => Copies is not null && batch.Length < CopiedBytesMax;
+    // Readers at the end of the log need only the newest slabs, and share them.
+    private bool IsCopied(BufferSlice batch) =>
+        Copies is not null && batch.Length < CopiedBytesMax && Bytes >= bytesMax / 8 && !batch.Owner.IsInAnswer;
 
     private bool Fits(BufferSlice batch) => _copied + batch.Length <= _copy?.Capacity;
 }
