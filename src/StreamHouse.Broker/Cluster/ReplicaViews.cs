@@ -91,7 +91,8 @@ internal static class ReplicaViews
             return "It waits for the servers that will hold its replicas.";
         }
         ReplicaInfo[] voters = [.. partition.Replicas.Where(r => r.Role != ReplicaRole.Learner)];
-        string[] missing = [.. voters.Where(r => r.Role == ReplicaRole.Offline).Select(r => r.Holder.AgentId)];
+        string[] missing = [.. voters.Where(r => r.Role == ReplicaRole.Offline)
+            .Select(r => r.Holder.State == HolderState.Lost ? $"the former folder of {r.Holder.AgentId}" : r.Holder.AgentId)];
         return missing.Length * 2 < voters.Length
             ? "Its replicas are electing a leader. If that lasts, check their logs and the network between their peer ports."
             : $"It needs a majority of its replicas, and these are offline: {string.Join(", ", missing)}. "

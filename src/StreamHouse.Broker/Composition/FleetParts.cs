@@ -60,6 +60,7 @@ internal sealed class FleetParts
                 ports, fleet.Access.CheckAsync, core.Storage, core.Memory, core.Catalog, agents,
                 () => follower.View.Find(core.Leadership.Incarnation))
             {
+                Damaged = core.Damaged,
                 Guard = guard,
                 CatchUp = me.Capacity == 0 || (ports.Nodes is null && ports.Replicas is null) ? null
                     : new CatchUp(me.AgentId, () => follower.View, () => core.Leadership.Incarnation),

@@ -52,6 +52,7 @@ internal sealed class UnifiedRole : IRole
             Cluster = new LocalCluster(follower: null, member: null, admin, _settings),
             Health = new HealthMonitor(ports, access.CheckAsync, core.Storage, core.Memory, core.Catalog, agentCheck: null, static () => null)
             {
+                Damaged = core.Damaged,
                 NodeLog = core.NodeLog,
             },
         });

@@ -5,6 +5,7 @@ using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Quorum.Replicas;
 using StreamHouse.Broker.Remote;
+using StreamHouse.Broker.Segments;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Broker.Witnesses;
 using StreamHouse.Contracts;
@@ -36,6 +37,8 @@ internal sealed class HealthMonitor(
 
     private volatile bool _hasReachedAgents;
 
+    public required DamagedObjects Damaged { get; init; }
+
     /// <summary>Compares this process with the others of its fleet. Null for a unified server.</summary>
     public StoreGuard? Guard { get; init; }
 
@@ -57,13 +60,21 @@ internal sealed class HealthMonitor(
         // All nodes miss the same objects. So they keep their clients, and serve the other records.
         if (nodes is { LostObjects: > 0 })
         {
-            HealthCheck lost = new(HealthCheck.Copies, $"{nodes.LostObjects} objects have no sound copy. See 'streamctl node list'.", null);
-            report = report with { State = report.State == HealthState.Ready ? HealthState.Degraded : report.State, Checks = [.. report.Checks, lost] };
+            report = Degrade(report, HealthCheck.Copies, $"{nodes.LostObjects} objects have no sound copy. See 'streamctl node list'.");
+        }
+        else if (Damaged.Count is > 0 and int objects)
+        {
+            report = Degrade(report, HealthCheck.Damage, $"Objects found missing or damaged in the last hour: {objects}. The log names them.");
         }
         return CatchUp?.Explain(nodes) is { } backlog
             ? report with { IsCatchingUp = true, Checks = [.. report.Checks, new(HealthCheck.CatchUp, backlog, null)] }
             : report;
     }
+
+    private static HealthReport Degrade(HealthReport report, string check, string error) => report with
+    {
+        State = report.State == HealthState.Ready ? HealthState.Degraded : report.State, Checks = [.. report.Checks, new(check, error, null)],
+    };
 
     private async Task<HealthReport> CompareAsync(CancellationToken ct)
     {

@@ -94,7 +94,7 @@ internal readonly record struct FailureReport(int ExitCode, string Message, stri
         StreamHouseErrorCode.BatchTooLarge when failure.Message.Contains("a quorum topic accepts", StringComparison.Ordinal) =>
             "No setting raises this limit. Larger batches need a topic with '--durability object'.",
         StreamHouseErrorCode.BatchTooLarge => $"Raise the topic's limit: 'streamctl topic alter {failure.Topic ?? "NAME"} --config max.message.bytes=BYTES'.",
-        StreamHouseErrorCode.DataDamaged => "Check the object with 'streamctl segment dump'.",
+        StreamHouseErrorCode.DataDamaged => "Check the object with 'streamctl segment dump TOPIC --partition N --offset N'.",
         StreamHouseErrorCode.TimedOut or StreamHouseErrorCode.DeliveryTimedOut => "Check 'streamctl status' and the server's log.",
         StreamHouseErrorCode.StorageFailed or StreamHouseErrorCode.Internal => "The server's log contains the cause.",
         _ => null,

@@ -46,4 +46,7 @@ public sealed record HealthCheck(string Name, string? Error, TimeSpan? SinceSucc
 
     /// <summary>Name of the check that fails while a Raft cluster has lost objects.</summary>
     public const string Copies = "copies";
+
+    /// <summary>Name of the check that fails for an hour after a read has found an object missing or damaged.</summary>
+    public const string Damage = "damage";
 }

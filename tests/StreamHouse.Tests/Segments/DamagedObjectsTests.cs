@@ -3,6 +3,7 @@ using StreamHouse.Broker;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Kafka;
@@ -19,7 +20,7 @@ public class DamagedObjectsTests : IDisposable
     public void Dispose() => _log.Dispose();
 
     [Fact]
-    public async Task A_missing_object_is_reported_to_the_reader_in_the_log_and_as_a_metric()
+    public async Task A_missing_object_is_reported_to_the_reader_in_the_log_as_a_metric_and_by_health()
     {
         BrokerOptions options = EngineRig.Options with { Tail = new TailOptions { RetainedBytesMax = 0 } };
         await using EngineRig rig = await EngineRig.StartAsync(options, loggers: _log);
@@ -40,6 +41,8 @@ public class DamagedObjectsTests : IDisposable
         _log.All.Where(l => l.Contains(key)).ShouldHaveSingleItem()
             .ShouldStartWith($"Warning: orders/0 cannot be read from offset 0 up to 2, because object {key}");
         rig.Read("streamhouse.damaged_objects").ShouldBe(1);
+        HealthReport health = await rig.Broker.Server.CheckHealthAsync(CancellationToken.None);
+        (health.State, health.WantsClients, health.Checks[^1].Name).ShouldBe((HealthState.Degraded, true, HealthCheck.Damage));
     }
 
     [Fact]
