@@ -131,7 +131,8 @@ public sealed class WideFetchTests
     {
         await using EngineRig rig = _rig = await EngineRig.StartAsync(EngineRig.Options with
         {
-            Tail = new() { RetainedBytesMax = 0 }, SegmentCache = new() { BytesMax = 32 * BlockBytes, BlockBytes = BlockBytes },
+            Tail = new() { RetainedBytesMax = 0 },
+            SegmentCache = new() { BytesMax = 32 * BlockBytes, BlockBytes = BlockBytes },
         });
         _topic = await rig.CreateTopicAsync(partitions: Partitions);
         for (int i = 0; i < objects; i++)
