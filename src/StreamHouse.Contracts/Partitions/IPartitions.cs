@@ -128,6 +128,12 @@ public sealed record PartitionStatus(
     /// <summary>Readers of committed records see the offsets below this one.</summary>
     public long LastStableOffset => Math.Max(LogStartOffset, Math.Min(HighWatermark, FirstOpenOffset ?? HighWatermark));
 
+    /// <summary>Refuses a step that must know the end of the log, while <see cref="LacksTail"/> is true.</summary>
+    public PartitionStatus RequireEnd(string topic) => !LacksTail ? this : throw new BrokerException(
+        BrokerErrorCode.TimedOut,
+        $"The end of {topic}/{Partition.Partition} is unknown, because no leader answers. Retry. "
+        + "If its replicas are lost, see 'streamctl partition recover'.");
+
     /// <summary>Counts the readable offsets from this one on: the lag of a reader there. Deleted records do not count.</summary>
     public long CountFrom(long offset) => Math.Max(0, HighWatermark - Math.Max(offset, LogStartOffset));
 

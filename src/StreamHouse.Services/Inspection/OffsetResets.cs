@@ -113,11 +113,7 @@ internal sealed class OffsetResets(IBroker broker, Caller caller)
 
     private async Task<OffsetMove> PlanAsync(PartitionStatus log, string topic, long from, ResetTarget target, long value, CancellationToken ct)
     {
-        if (log.LacksTail)
-        {
-            throw new BrokerException(
-                BrokerErrorCode.TimedOut, $"The end of {topic}/{log.Partition.Partition} is unknown, because no leader answers. Retry.");
-        }
+        log.RequireEnd(topic);
         (long start, long end) = (log.LogStartOffset, Math.Max(log.LogStartOffset, log.HighWatermark));
         long wanted = target switch
         {

@@ -9,6 +9,10 @@ public sealed class MixedScenarioTests
     public void Nothing_is_lost_where_features_meet() => SharedRuns.ShouldHoldUpTo("mixed", 20);
 
     [Fact]
+    [Full]
+    public void A_restore_during_an_election_counts_the_records_of_the_tail() => SharedRuns.ShouldHold("mixed", 101012101);
+
+    [Fact]
     public void The_table_counts_the_runs_in_which_both_features_acted()
     {
         PairTable table = new();

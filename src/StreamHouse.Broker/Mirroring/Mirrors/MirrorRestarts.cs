@@ -95,7 +95,7 @@ internal sealed class MirrorRestarts(
         long[] starts = await source.ReadStartsAsync(remote, ct);
 
         // In place, the log starts would follow the source, and delete the last copy of records that a paused cleanup protects.
-        IReadOnlyList<PartitionStatus> logs = await partitions.ReadAsync(topic.Id, ct);
+        IReadOnlyList<PartitionStatus> logs = [.. (await partitions.ReadAsync(topic.Id, ct)).Select(log => log.RequireEnd(topic.Name))];
         bool hasOlder = topic.Config.IsCleanupPaused && logs.Zip(starts).Any(p => p.First.LogStartOffset < Math.Min(p.Second, p.First.HighWatermark));
 
         // A topic that has come back from a copy can have other records below the promotion too.
@@ -150,6 +150,9 @@ internal sealed class MirrorRestarts(
         IReadOnlyList<PartitionStatus> logs = await partitions.ReadAsync(topic, ct);
         ILookup<TopicPartition, SourceEpoch> epochs = (await services.Metadata.ReadLinkProgressAsync(topic, ct)).Epochs.ToLookup(e => e.Partition);
         HashSet<int> diverged = await source.FindCutAsync(remote, [.. logs.Select(log => (log.HighWatermark, LastEpochOf(log)))], ct);
+
+        // A tail that no leader shows cannot be compared.
+        diverged.UnionWith(logs.Where(log => log.LacksTail).Select(log => log.Partition.Partition));
         return await FindOthersAsync(logs, diverged, remote, source, Restart.Reset, ct);
 
         int LastEpochOf(PartitionStatus log) => epochs[log.Partition].Where(e => e.FromOffset < log.HighWatermark).Max(e => (int?)e.Epoch) ?? -1;

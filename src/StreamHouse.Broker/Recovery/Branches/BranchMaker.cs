@@ -89,7 +89,7 @@ internal sealed class BranchMaker(
             string[] groups = [.. rows.Groups.Where(group => request.CopiesGroup(Unqualified(group)))];
             BranchResult result = new(
                 topic, checkpoint.Entry, rows.Leases.Sum(lease => lease.EndOffset - lease.LogStartOffset),
-                (deleted is null ? present : replaced) is { } later ? await CountLaterAsync(later, rows, ct) : 0,
+                (deleted is null ? present : replaced) is { } later ? await CountLaterAsync(later, rows, request.Replaces, ct) : 0,
                 Array.ConvertAll(groups, Unqualified), index.Incomplete.GetValueOrDefault(rows.Topic.Id.Value, []));
             if (!request.IsDryRun)
             {
@@ -143,8 +143,8 @@ internal sealed class BranchMaker(
     }
 
     // An upper bound. The branch aborts open transactions. If another topic had the name at that time, it may have none of the present records.
-    private async Task<long> CountLaterAsync(TopicDescription present, ITopicRows rows, CancellationToken ct) =>
-        (await partitions.ReadAsync(present.Id, ct)).Sum(
+    private async Task<long> CountLaterAsync(TopicDescription present, ITopicRows rows, bool isReplaced, CancellationToken ct) =>
+        (await partitions.ReadAsync(present.Id, ct)).Select(log => isReplaced ? log.RequireEnd(present.Name) : log).Sum(
             log => log.CountFrom(present.Id == rows.Topic.Id && rows.Leases.ElementAtOrDefault(log.Partition.Partition) is { } lease
                 ? lease.FirstOpenOffset ?? lease.EndOffset
                 : 0));
