@@ -81,7 +81,9 @@ internal sealed partial class PartitionWriter
     {
         lock (_lock)
         {
-            return !IsUnreadable && _log.TryWait(waiter, request.Offset, seenHighWatermark);
+            // A leader in doubt refuses a deleted offset again. The fetch must wait, or it would read without a pause.
+            long offset = request.Offset < _log.Start && Refusal is not null ? _log.Start : request.Offset;
+            return !IsUnreadable && _log.TryWait(waiter, offset, seenHighWatermark);
         }
     }
 

@@ -13,6 +13,10 @@ public sealed class MixedScenarioTests
     public void A_restore_during_an_election_counts_the_records_of_the_tail() => SharedRuns.ShouldHold("mixed", 101012101);
 
     [Fact]
+    [Full]
+    public void A_fetch_of_a_deleted_offset_waits_while_its_leader_is_in_doubt() => SharedRuns.ShouldHold("mixed", 102000871);
+
+    [Fact]
     public void The_table_counts_the_runs_in_which_both_features_acted()
     {
         PairTable table = new();
