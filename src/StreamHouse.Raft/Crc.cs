@@ -1,5 +1,5 @@
-using System.Buffers.Binary;
 using System.Numerics;
+using StreamHouse.Checksums;
 
 namespace StreamHouse.Raft;
 
@@ -9,16 +9,5 @@ internal static class Crc
     public static uint Start(long first, long second, long third) =>
         BitOperations.Crc32C(BitOperations.Crc32C(BitOperations.Crc32C(uint.MaxValue, (ulong)first), (ulong)second), (ulong)third);
 
-    public static uint Add(uint crc, ReadOnlySpan<byte> data)
-    {
-        for (; data.Length >= sizeof(ulong); data = data[sizeof(ulong)..])
-        {
-            crc = BitOperations.Crc32C(crc, BinaryPrimitives.ReadUInt64LittleEndian(data));
-        }
-        foreach (byte value in data)
-        {
-            crc = BitOperations.Crc32C(crc, value);
-        }
-        return crc;
-    }
+    public static uint Add(uint crc, ReadOnlySpan<byte> data) => ~Crc32C.Append(~crc, data);
 }

@@ -5,13 +5,22 @@ using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics;
 using System.Runtime.Intrinsics.X86;
 
+// The Raft packages compile this file too, because they must not depend on record batches.
+#if SHARED_CHECKSUM
+namespace StreamHouse.Checksums;
+#else
 namespace StreamHouse.Records;
+#endif
 
 /// <summary>
 /// CRC-32C (Castagnoli), the checksum of record batches, node log and segments. It uses the processor's instruction if there is one. Inputs of
 /// <see cref="InterleavedBytesMin"/> bytes and more run as three interleaved streams, because one stream waits three cycles for each step.
 /// </summary>
+#if SHARED_CHECKSUM
+internal static class Crc32C
+#else
 public static class Crc32C
+#endif
 {
     /// <summary>From this size on, three streams and a merge are faster than a single stream.</summary>
     internal const int InterleavedBytesMin = 128;

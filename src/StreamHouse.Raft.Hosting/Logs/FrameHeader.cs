@@ -1,4 +1,4 @@
-using System.Numerics;
+using StreamHouse.Checksums;
 using static System.Buffers.Binary.BinaryPrimitives;
 
 namespace StreamHouse.Raft.Hosting.Logs;
@@ -56,19 +56,7 @@ internal readonly record struct FrameHeader(FrameKind Kind, long Salt, int Posit
     }
 
     /// <summary>Returns the CRC-32C, given that of the bytes before.</summary>
-    public static uint Checksum(ReadOnlySpan<byte> bytes, uint before = 0)
-    {
-        uint state = ~before;
-        for (; bytes.Length >= sizeof(ulong); bytes = bytes[sizeof(ulong)..])
-        {
-            state = BitOperations.Crc32C(state, ReadUInt64LittleEndian(bytes));
-        }
-        foreach (byte next in bytes)
-        {
-            state = BitOperations.Crc32C(state, next);
-        }
-        return ~state;
-    }
+    public static uint Checksum(ReadOnlySpan<byte> bytes, uint before = 0) => Crc32C.Append(before, bytes);
 
     public bool TryReadBody(ReadOnlySpan<byte> file, out ReadOnlySpan<byte> body)
     {

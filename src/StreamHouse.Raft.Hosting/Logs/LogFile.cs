@@ -10,6 +10,8 @@ internal sealed class LogFile : IDisposable
 {
     public const string UnfinishedName = "next.tmp";
 
+    private static readonly byte[] Padding = new byte[FrameHeader.AlignmentBytes];
+
     private readonly SafeFileHandle _handle;
     private readonly string _path;
     private readonly long _salt;
@@ -84,6 +86,9 @@ internal sealed class LogFile : IDisposable
         header.WriteTo(_header);
         _parts.Add(_header);
         _parts.AddRange(body);
+
+        // Before it changes a part of a block that is not in its cache, the system reads that block from the disk.
+        _parts.Add(Padding.AsMemory(0, header.NextPosition - Position - FrameHeader.Bytes - bytes));
         RandomAccess.Write(_handle, _parts, Position);
         _parts.Clear();
         return header.NextPosition;

@@ -64,13 +64,15 @@ public sealed class MutatedCore
         AssemblyName name = typeof(RaftNode).Assembly.GetName();
         sources["Version"] = $"[assembly: System.Reflection.AssemblyVersion(\"{name.Version}\")]";
         sources["Preamble"] = Preamble;
+        sources["Crc32C"] = $"#define SHARED_CHECKSUM\n{File.ReadAllText(Repository.PathOf("src/StreamHouse.Records/Crc32C.cs"))}";
         string runtime = Path.GetDirectoryName(typeof(object).Assembly.Location)!;
         string[] libraries = ["Private.CoreLib", "Runtime", "Collections", "Linq", "Memory"];
         var compilation = CSharpCompilation.Create(
             name.Name,
             sources.Select(source => CSharpSyntaxTree.ParseText(source.Value, path: source.Key)),
             libraries.Select(library => MetadataReference.CreateFromFile(Path.Combine(runtime, $"System.{library}.dll"))),
-            new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, optimizationLevel: OptimizationLevel.Release, concurrentBuild: false));
+            new CSharpCompilationOptions(
+                OutputKind.DynamicallyLinkedLibrary, optimizationLevel: OptimizationLevel.Release, allowUnsafe: true, concurrentBuild: false));
         MemoryStream image = new();
         EmitResult result = compilation.Emit(image);
         result.Diagnostics.Where(d => d.Severity == DiagnosticSeverity.Error).ShouldBeEmpty();
