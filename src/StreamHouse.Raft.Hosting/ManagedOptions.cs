@@ -1,3 +1,5 @@
+using StreamHouse.Raft.Hosting.Pooling;
+
 namespace StreamHouse.Raft.Hosting;
 
 /// <summary>The settings of a host whose application places and numbers the replicas, and bounds their memory.</summary>
@@ -8,4 +10,8 @@ namespace StreamHouse.Raft.Hosting;
 /// <param name="Pause">The silence that a peer is always allowed before suspicion begins to grow.</param>
 /// <param name="CanServe">Whether the application could lead groups now. Heartbeats tell the peers. It must not wait.</param>
 /// <param name="IsDiskFull">While it returns true, followers drop all but the smallest entries. It must not wait.</param>
-internal sealed record ManagedOptions(TimeSpan Pause, Func<bool> CanServe, Func<bool> IsDiskFull);
+internal sealed record ManagedOptions(TimeSpan Pause, Func<bool> CanServe, Func<bool> IsDiskFull)
+{
+    /// <summary>The memory of the entries. Null for the heap.</summary>
+    public EntryPool? Pool { get; init; }
+}

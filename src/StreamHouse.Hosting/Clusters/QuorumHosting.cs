@@ -107,8 +107,8 @@ internal sealed class QuorumHosting(Surroundings host, DataFolder? folder, Liste
         undo.Add(() => new(replicas.CloseAsync()));
         return replicas;
 
-        // A server inside another program leaves the heap to that program.
-        IRaftLog OpenLog() =>
-            host.EndProcess is null ? new FileLog(options.Path, fileBytes) : new CollectingLog(new FileLog(options.Path, fileBytes));
+        IRaftLog OpenLog() => host.Node?.Files is FolderObjectStore copies
+            ? new PacingLog(new FileLog(options.Path, fileBytes), copies.Turns)
+            : new FileLog(options.Path, fileBytes);
     }
 }

@@ -15,7 +15,7 @@ internal static class HolderDefaults
         "Quorum:FactorDefault" when bound.OfType<ServerOptions>().Single().IsCluster && bound.OfType<ClusterOptions>().Single().Voters == 5 => 5,
         "Tail:RetainedBytesMax" when Holds(bound) => MemoryShares.DefaultOf(setting, memoryBytes / 4),
         "Kafka:RequestsBytesMax" when Holds(bound) => MemoryShares.DefaultOf(setting, memoryBytes / 2),
-        "LocalUploads:FlushBytes" when Holds(bound) => 4 << 20,
+        "LocalUploads:FlushBytes" when Holds(bound) => 8 << 20,
         _ => null,
     };
 

@@ -4,6 +4,7 @@ namespace StreamHouse.Raft.Hosting.Groups;
 internal sealed class ManagedGroup(Replica replica)
 {
     /// <summary>Appends a command if the replica leads in this term. The state machine learns the outcome.</summary>
+    /// <param name="command">If it is pooled, the host takes over the caller's reference.</param>
     public void Propose(ReadOnlyMemory<byte> command, long term) => replica.Worker.Propose(replica, command, term);
 
     /// <summary>Reads the core on its own thread, without waking the group. Returns false if the replica has stopped.</summary>

@@ -1,3 +1,4 @@
+using StreamHouse.Raft.Hosting.Pooling;
 using StreamHouse.Raft.Hosting.Transport;
 using StreamHouse.Raft.Logs;
 
@@ -14,6 +15,7 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
 
     private readonly Pace _pace = new(group, node, worker.Context, label?.First ?? default);
     private readonly IManagedStateMachine? _managed = machine as IManagedStateMachine;
+    private readonly LoggedEntries? _pooled = worker.Context.IsManaged ? new() : null;
     private Membership? _linked;
     private OpenRequests? _requests;
     private volatile int _leader;
@@ -61,6 +63,7 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
     public void Remove()
     {
         IsRemoved = true;
+        _pooled?.DropAll(worker.Batch.Dropped);
         Stop();
         if (node.Role == Role.Leader)
         {
@@ -293,6 +296,7 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
         {
             batch.Records.Add(GroupRecords.Of(group, entry));
         }
+        _pooled?.Follow(ready, batch.Dropped);
         batch.Writes.Add((this, ready.Write));
     }
 

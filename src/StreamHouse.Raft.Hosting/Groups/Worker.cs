@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using StreamHouse.Raft.Hosting.Logs;
 using StreamHouse.Raft.Hosting.Loops;
+using StreamHouse.Raft.Hosting.Pooling;
 
 namespace StreamHouse.Raft.Hosting.Groups;
 
@@ -137,6 +138,7 @@ internal sealed class Worker
                 return false;
             }
             _inboxBytes += bytes > 0 ? bytes + WorkOverheadBytes : 0;
+            EntrySlab.RetainAll(work.Message.Entries.Span);
             _inbox.Add(work);
             Signal();
             return true;
@@ -163,9 +165,8 @@ internal sealed class Worker
             foreach (ref Work work in CollectionsMarshal.AsSpan(_round))
             {
                 Do(work);
-                work = default;
+                work = work with { Item = null };
             }
-            _round.Clear();
             if (_hasRemoved)
             {
                 _hasRemoved = false;
@@ -177,6 +178,7 @@ internal sealed class Worker
                 TickAwakeReplicas();
             }
             FinishRound();
+            ReleaseRound();
             if (_awakeCount == 0 && _round.Capacity > KeptCapacityMax)
             {
                 _round = [];
@@ -189,6 +191,17 @@ internal sealed class Worker
             Close();
         }
         return TimeSpan.Zero;
+    }
+
+    // The replicas have their own references to the entries that they keep.
+    private void ReleaseRound()
+    {
+        foreach (ref readonly Work work in CollectionsMarshal.AsSpan(_round))
+        {
+            EntrySlab.ReleaseAll(work.Message.Entries.Span);
+            EntrySlab.Of(work.Command)?.Release();
+        }
+        _round.Clear();
     }
 
     private void Close()

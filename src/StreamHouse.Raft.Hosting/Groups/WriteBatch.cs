@@ -1,4 +1,5 @@
 using StreamHouse.Raft.Hosting.Logs;
+using StreamHouse.Raft.Hosting.Pooling;
 
 namespace StreamHouse.Raft.Hosting.Groups;
 
@@ -12,5 +13,13 @@ internal sealed class WriteBatch(Worker worker) : IWriteWaiter
     /// <summary>The size of the snapshots among the records.</summary>
     public long SnapshotBytes { get; set; }
 
-    public void OnDurable() => worker.OnDurable(this);
+    /// <summary>A reference for each pooled entry that the records replace.</summary>
+    public List<EntrySlab> Dropped { get; } = [];
+
+    public void OnDurable()
+    {
+        Dropped.ForEach(static slab => slab.Release());
+        Dropped.Clear();
+        worker.OnDurable(this);
+    }
 }

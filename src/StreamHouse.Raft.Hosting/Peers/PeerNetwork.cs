@@ -3,6 +3,7 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using StreamHouse.Raft.Hosting.Identity;
 using StreamHouse.Raft.Hosting.Liveness;
+using StreamHouse.Raft.Hosting.Pooling;
 using StreamHouse.Raft.Hosting.Ports;
 using StreamHouse.Raft.Hosting.Transport;
 
@@ -86,6 +87,7 @@ internal sealed class PeerNetwork(
             _closing.RemoveAll(t => t.IsCompleted);
             _closing.Add(peer.DisposeAsync().AsTask());
         }
+        options.Managed?.Pool?.EndSeries(node);
         groups.OnPeerChanged(node);
     }
 
@@ -185,7 +187,7 @@ internal sealed class PeerNetwork(
             return false;
         }
         peer?.Liveness.OnFrame();
-        for (FrameReader reader = new(frame); reader.RemainingBytes is var before and > 0;)
+        for (FrameReader reader = new(frame, options.Managed?.Pool, from); reader.RemainingBytes is var before and > 0;)
         {
             ItemKind kind = reader.ReadKind();
             if (kind == ItemKind.Heartbeat)
@@ -209,6 +211,7 @@ internal sealed class PeerNetwork(
             {
                 groups.OnMessage(group, message, before - reader.RemainingBytes);
             }
+            EntrySlab.ReleaseAll(message.Entries.Span);
         }
         return true;
     }

@@ -1,10 +1,12 @@
 using StreamHouse.Raft.Hosting.Liveness;
+using StreamHouse.Raft.Hosting.Pooling;
 using static System.Buffers.Binary.BinaryPrimitives;
 
 namespace StreamHouse.Raft.Hosting.Transport;
 
 /// <summary>Reads the items of a frame. It checks every length before it allocates, and throws <see cref="InvalidDataException"/>.</summary>
-internal ref struct FrameReader(ReadOnlySpan<byte> frame)
+/// <param name="pool">Gives the entries their memory. The caller must release them.</param>
+internal ref struct FrameReader(ReadOnlySpan<byte> frame, EntryPool? pool = null, NodeId from = default)
 {
     /// <summary>The longest interval that any valid tick gives.</summary>
     private const int HeartbeatMillisecondsMax = Pacemaker.IdleHeartbeatTicks * 60_000;
@@ -56,7 +58,7 @@ internal ref struct FrameReader(ReadOnlySpan<byte> frame)
 
     private static InvalidDataException Malformed(string problem) => new($"A frame contains {problem}. Check that all nodes run the same version.");
 
-    /// <summary>The entries share one copy of their bytes, so that they do not keep the other groups' part of the frame alive.</summary>
+    /// <summary>Copies the entries out of the frame. Without a pool, they share one array.</summary>
     private Entry[] ReadEntries(long previousIndex, int count)
     {
         ReadOnlySpan<byte> start = _rest;
@@ -65,15 +67,17 @@ internal ref struct FrameReader(ReadOnlySpan<byte> frame)
             Take(OutgoingMessage.EntryHeaderBytes - sizeof(int));
             Take(ReadInt());
         }
-        Memory<byte> copy = GC.AllocateUninitializedArray<byte>(start.Length - _rest.Length);
-        start[..copy.Length].CopyTo(copy.Span);
+        Memory<byte> shared = pool is null ? GC.AllocateUninitializedArray<byte>(start.Length - _rest.Length) : default;
         var entries = new Entry[count];
+        _rest = start;
         for (int i = 0; i < count; i++)
         {
-            ReadOnlySpan<byte> header = copy.Span;
-            ReadOnlyMemory<byte> data = copy.Slice(OutgoingMessage.EntryHeaderBytes, ReadInt32LittleEndian(header[13..]));
-            entries[i] = new(previousIndex + 1 + i, ReadInt64LittleEndian(header), (EntryKind)header[8], data, ReadUInt32LittleEndian(header[9..]));
-            copy = copy[(OutgoingMessage.EntryHeaderBytes + data.Length)..];
+            (long term, var kind, uint checksum, int bytes) = (ReadNumber(), (EntryKind)Take(1)[0], (uint)ReadInt(), ReadInt());
+            Memory<byte> data = pool is null ? shared.Slice(start.Length - _rest.Length, bytes)
+                : kind == EntryKind.Command ? pool.Rent(from, bytes)
+                : new byte[bytes];
+            Take(bytes).CopyTo(data.Span);
+            entries[i] = new(previousIndex + 1 + i, term, kind, data, checksum);
         }
         return entries;
     }

@@ -21,6 +21,9 @@ internal interface IOutgoing
     /// <summary>About what the item takes in a frame.</summary>
     long Bytes { get; }
 
+    /// <summary>The entries that the item refers to until it is written.</summary>
+    ReadOnlySpan<Entry> Entries => default;
+
     void WriteTo(ArrayBufferWriter<byte> queue);
 }
 
@@ -57,6 +60,8 @@ internal readonly struct OutgoingMessage(long group, Message message) : IOutgoin
 {
     public const int EntryHeaderBytes = 17;
     private const int HeaderBytes = 62;
+
+    public ReadOnlySpan<Entry> Entries => message.Entries.Span;
 
     public long Bytes
     {

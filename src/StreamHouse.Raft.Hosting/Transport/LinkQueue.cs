@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
+using StreamHouse.Raft.Hosting.Pooling;
 
 namespace StreamHouse.Raft.Hosting.Transport;
 
@@ -28,13 +29,14 @@ internal sealed class LinkQueue(long bytesMax, Func<ReadOnlyMemory<byte>, ValueT
     private ArrayBufferWriter<byte> _sent = new();
     private long _laterBytes;
     private bool _isSending;
+    private bool _isClosed;
 
     public bool TryAdd<T>(in T item)
         where T : struct, IOutgoing
     {
         lock (_lock)
         {
-            if (_next.WrittenCount + _laterBytes >= bytesMax)
+            if (_isClosed || _next.WrittenCount + _laterBytes >= bytesMax)
             {
                 return false;
             }
@@ -43,6 +45,7 @@ internal sealed class LinkQueue(long bytesMax, Func<ReadOnlyMemory<byte>, ValueT
                 item.WriteTo(_next);
                 return true;
             }
+            EntrySlab.RetainAll(item.Entries);
             _later.Enqueue(item);
             _laterBytes += item.Bytes + ItemBytes;
             return true;
@@ -61,6 +64,19 @@ internal sealed class LinkQueue(long bytesMax, Func<ReadOnlyMemory<byte>, ValueT
             _isSending = true;
         }
         _ = SendAllAsync();
+    }
+
+    /// <summary>Drops the waiting items and all later ones, because the connection has ended.</summary>
+    public void Close()
+    {
+        lock (_lock)
+        {
+            _isClosed = true;
+            while (_later.TryDequeue(out IOutgoing? item))
+            {
+                EntrySlab.ReleaseAll(item.Entries);
+            }
+        }
     }
 
     private static ArrayBufferWriter<byte> Reset(ArrayBufferWriter<byte> frame)
@@ -97,6 +113,7 @@ internal sealed class LinkQueue(long bytesMax, Func<ReadOnlyMemory<byte>, ValueT
             {
                 _laterBytes -= item.Bytes + ItemBytes;
                 item.WriteTo(_next);
+                EntrySlab.ReleaseAll(item.Entries);
             }
             (_sent, _next) = (_next, Reset(_sent));
             return _isSending = evenIfEmpty || _sent.WrittenCount > LengthBytes;

@@ -105,6 +105,7 @@ internal sealed class PeerLink : IPeerLink
         }
         finally
         {
+            _queue?.Close();
             _queue = null;
         }
     }

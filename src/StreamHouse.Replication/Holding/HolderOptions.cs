@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using StreamHouse.Raft.Hosting.Logs;
+using StreamHouse.Raft.Hosting.Pooling;
 using StreamHouse.Raft.Hosting.Ports;
 
 namespace StreamHouse.Replication.Holding;
@@ -19,6 +20,8 @@ internal sealed record HolderOptions(string Address, string Path)
     public long ReservedBytes { get; init; } = 256L << 20;
 
     public int Workers { get; init; } = 1;
+
+    public PoolOptions Pool { get; init; } = new();
 }
 
 /// <summary>A holder's connections to the outside world.</summary>

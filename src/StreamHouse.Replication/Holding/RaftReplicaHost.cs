@@ -4,6 +4,7 @@ using StreamHouse.Broker.Quorum.Replicas;
 using StreamHouse.Raft;
 using StreamHouse.Raft.Hosting;
 using StreamHouse.Raft.Hosting.Groups;
+using StreamHouse.Raft.Hosting.Pooling;
 
 namespace StreamHouse.Replication.Holding;
 
@@ -45,11 +46,17 @@ internal sealed class RaftReplicaHost(HolderOptions options, HolderPorts ports) 
     /// <summary>The last host that was opened. It stays after its stop, so that late calls have no effect.</summary>
     internal RaftHost Host => _host ?? throw new InvalidOperationException("The log of replicas has not been opened.");
 
+    /// <summary>Each host has its own, because a stopped one releases nothing.</summary>
+    internal EntryPool Pool { get; private set; } = new(options.Pool);
+
+    public Memory<byte> RentEntry(int bytes) => Pool.Rent(leader: default, bytes);
+
     public async Task<ReplicaLog> OpenAsync(Guid clusterId, CancellationToken ct)
     {
         await CloseAsync();
         _failed = Failed.IsCompleted ? new(TaskCreationOptions.RunContinuationsAsynchronously) : _failed;
         MeasureSpace();
+        Pool = new(options.Pool);
         RaftHost host;
         try
         {
@@ -127,7 +134,7 @@ internal sealed class RaftReplicaHost(HolderOptions options, HolderPorts ports) 
             FindName = id => _holders?.GetValueOrDefault(id).Name,
 
             // Leaders stop at the reserve. A follower with a smaller disk goes on, but leaves the last quarter to votes and the metadata.
-            Managed = new(options.Pause, () => _canServe, () => Volatile.Read(ref _freeBytes) < options.ReservedBytes / 4),
+            Managed = new(options.Pause, () => _canServe, () => Volatile.Read(ref _freeBytes) < options.ReservedBytes / 4) { Pool = Pool },
         };
     }
 

@@ -52,6 +52,8 @@ internal sealed class FaultyReplicaHost(IReplicaHost host, SimProcess process) :
 
     public bool HasJustHeard(int holder) => host.HasJustHeard(holder);
 
+    public Memory<byte> RentEntry(int bytes) => host.RentEntry(bytes);
+
     public IReplica Run(ReplicaLabel label, IReadOnlyList<ReplicaKey> founders, IReplicaMachine machine) =>
         new Replica(this, Replicas[label.Group] = host.Run(label, founders, new Machine(this, label.Group, machine)), machine);
 

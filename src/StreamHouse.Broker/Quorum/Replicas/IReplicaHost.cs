@@ -39,6 +39,9 @@ public interface IReplicaHost
     /// <summary>Whether another holder's heartbeats are on time, and this process has not stalled lately. Reads memory only.</summary>
     bool HasJustHeard(int holder) => StateOf(holder) != PeerState.Down;
 
+    /// <summary>Returns the memory for one entry, which the caller must propose.</summary>
+    Memory<byte> RentEntry(int bytes) => new byte[bytes];
+
     /// <summary>Runs a stored replica, or creates one. A new one replaces its group's tombstone.</summary>
     /// <param name="founders">The first voters, of which the first should lead. Empty for a replica that joins. A stored one ignores it.</param>
     IReplica Run(ReplicaLabel label, IReadOnlyList<ReplicaKey> founders, IReplicaMachine machine);
@@ -52,7 +55,7 @@ public interface IReplica
 {
     /// <summary>Appends an entry, in the order of the calls. It never calls the state machine on the caller's thread.</summary>
     /// <remarks>The engine bounds the memory. So the host refuses an entry only during a transfer, or if it does not lead in this term.</remarks>
-    /// <param name="entry">It is not copied, and must never change.</param>
+    /// <param name="entry">It is not copied, and belongs to the host from now on.</param>
     void Propose(ReadOnlyMemory<byte> entry, long term);
 
     /// <summary>Returns Raft's state without waking the group. Null if the replica has stopped.</summary>
@@ -71,7 +74,7 @@ public interface IReplica
 /// <summary>The state that a replica's entries build.</summary>
 public interface IReplicaState
 {
-    /// <summary>Applies an entry. Its bytes never change, so the state may keep them.</summary>
+    /// <summary>Applies an entry. If its memory has a manager, the state must pin it to keep it.</summary>
     void Apply(long index, ReadOnlyMemory<byte> entry);
 
     /// <summary>Replaces the state by a snapshot.</summary>

@@ -50,12 +50,15 @@ internal sealed class LocalReplica(ReplicaLabel label, TimeProvider clock, Failu
     }
 
     /// <summary>Connects the log of a new writer, and returns the batches that the writer begins with. Null if its epoch or term is over.</summary>
+    /// <remarks>The caller must release the batches.</remarks>
     public List<TailEntry>? TryAttach(WriterLog log)
     {
         lock (_lock)
         {
             _log = log;
-            return _tail.Epoch == log.Epoch && LeadsTerm == log.Term ? _tail.From(_tail.Start) : null;
+            List<TailEntry>? batches = _tail.Epoch == log.Epoch && LeadsTerm == log.Term ? _tail.From(_tail.Start) : null;
+            batches?.ForEach(static batch => batch.Retain());
+            return batches;
         }
     }
 
@@ -69,7 +72,11 @@ internal sealed class LocalReplica(ReplicaLabel label, TimeProvider clock, Failu
     /// <summary>Ends the driver and the writer.</summary>
     public void Stop()
     {
-        _isStopped = true;
+        lock (_lock)
+        {
+            _isStopped = true;
+            _tail.Close();
+        }
         Changed.Set();
     }
 

@@ -124,8 +124,10 @@ internal sealed class ReplicaDriver(LocalReplica replica, ReplicaKey me, QuorumS
             return Patience;
         }
         Tenure tenure = _tenure = new Tenure(replica, me, lease, services, term);
-        if (replica.TryAttach(tenure.Log) is not { } tail
-            || !services.Leadership.TryOpen(lease.Holder!.Value, () => OpenWriter(lease, tenure.Log, tail)))
+        List<TailEntry>? tail = replica.TryAttach(tenure.Log);
+        bool isOpen = tail is not null && services.Leadership.TryOpen(lease.Holder!.Value, () => OpenWriter(lease, tenure.Log, tail));
+        tail?.ForEach(static batch => batch.Release());
+        if (!isOpen)
         {
             return RetryDelay;
         }

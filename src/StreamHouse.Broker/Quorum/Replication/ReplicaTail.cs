@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using StreamHouse.Broker.Quorum.Replicas;
 using StreamHouse.Contracts.Diagnostics;
 
@@ -10,6 +11,7 @@ internal sealed class ReplicaTail(FailureLatch latch) : IReplicaState
     private long _appliedIndex;
     private long _snapshotIndex;
     private bool _isSnapshotDue;
+    private bool _isClosed;
 
     /// <summary>The epoch whose batches extend the tail.</summary>
     public long Epoch { get; private set; }
@@ -37,7 +39,15 @@ internal sealed class ReplicaTail(FailureLatch latch) : IReplicaState
         return count == _batches.Count ? End : _batches[count].Entry.Offset;
     }
 
-    public void Apply(long index, ReadOnlyMemory<byte> entry) => TryApply(index, TailEntry.Decode(entry));
+    /// <summary>Applies a copy of an entry, so that a replayed tail needs no <see cref="Close"/>.</summary>
+    public void Apply(long index, ReadOnlyMemory<byte> entry) => TryApply(index, TailEntry.Decode(entry.ToArray()));
+
+    /// <summary>Releases the bytes of all present and later batches. Their offsets stay.</summary>
+    public void Close()
+    {
+        _isClosed = true;
+        Release(_batches.Count);
+    }
 
     /// <summary>Returns false if the entry is skipped.</summary>
     public bool TryApply(long index, in TailEntry entry)
@@ -48,7 +58,8 @@ internal sealed class ReplicaTail(FailureLatch latch) : IReplicaState
         {
             // Raft may refuse one batch and accept the next.
             case TailEntryKind.Batch when entry.Epoch == Epoch && entry.Offset == End:
-                _batches.Add((index, entry));
+                _batches.Add((index, _isClosed ? entry with { Batch = default } : entry));
+                _batches[^1].Entry.Retain();
                 End = entry.EndOffset;
                 return true;
 
@@ -67,7 +78,7 @@ internal sealed class ReplicaTail(FailureLatch latch) : IReplicaState
 
     public void Restore(ReadOnlyMemory<byte> snapshot)
     {
-        _batches.Clear();
+        Drop(_batches.Count);
         (_, Epoch, End, _) = TailEntry.Decode(snapshot);
         _isSnapshotDue = false;
     }
@@ -83,10 +94,25 @@ internal sealed class ReplicaTail(FailureLatch latch) : IReplicaState
         return isDue;
     }
 
+    private void Release(int count)
+    {
+        foreach (ref (long Index, TailEntry Entry) batch in CollectionsMarshal.AsSpan(_batches)[..count])
+        {
+            batch.Entry.Release();
+            batch.Entry = batch.Entry with { Batch = default };
+        }
+    }
+
+    private void Drop(int count)
+    {
+        Release(count);
+        _batches.RemoveRange(0, count);
+    }
+
     private void DropBelow(long tieredEnd)
     {
         int kept = _batches.FindIndex(b => b.Entry.Offset >= tieredEnd);
-        _batches.RemoveRange(0, kept < 0 ? _batches.Count : kept);
+        Drop(kept < 0 ? _batches.Count : kept);
         if (_batches.Count == 0)
         {
             _batches.Capacity = 0;

@@ -1,4 +1,7 @@
+using System.Buffers;
 using System.Buffers.Binary;
+using System.Runtime.InteropServices;
+using StreamHouse.Broker.Quorum.Replicas;
 using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Quorum.Replication;
@@ -29,6 +32,8 @@ internal readonly record struct TailEntry(TailEntryKind Kind, long Epoch, long O
     /// <summary>The offset after a batch's last record.</summary>
     public long EndOffset => Offset + new RecordBatchView(Batch.Span).OffsetCount;
 
+    private MemoryManager<byte>? Manager => MemoryMarshal.TryGetMemoryManager(Batch, out MemoryManager<byte>? manager) ? manager : null;
+
     /// <exception cref="InvalidOperationException">A newer program wrote the entry.</exception>
     public static TailEntry Decode(ReadOnlyMemory<byte> entry)
     {
@@ -40,14 +45,20 @@ internal readonly record struct TailEntry(TailEntryKind Kind, long Epoch, long O
                 entry[HeaderBytes..]);
     }
 
-    /// <summary>Copies the entry into an array that no pool reuses, because Raft keeps it for slow followers.</summary>
-    public byte[] Encode()
+    /// <summary>Keeps a pooled batch from being reused until <see cref="Release"/>.</summary>
+    public void Retain() => Manager?.Pin();
+
+    public void Release() => Manager?.Unpin();
+
+    /// <summary>Copies the entry into memory of the host, or else of the heap.</summary>
+    public Memory<byte> Encode(IReplicaHost? host = null)
     {
-        byte[] bytes = GC.AllocateUninitializedArray<byte>(HeaderBytes + Batch.Length);
+        Memory<byte> entry = host?.RentEntry(HeaderBytes + Batch.Length) ?? new byte[HeaderBytes + Batch.Length];
+        Span<byte> bytes = entry.Span;
         (bytes[0], bytes[1]) = (Version, (byte)Kind);
-        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(2), Epoch);
-        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(10), Offset);
-        Batch.Span.CopyTo(bytes.AsSpan(HeaderBytes));
-        return bytes;
+        BinaryPrimitives.WriteInt64LittleEndian(bytes[2..], Epoch);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes[10..], Offset);
+        Batch.Span.CopyTo(bytes[HeaderBytes..]);
+        return entry;
     }
 }

@@ -167,7 +167,7 @@ internal sealed class WriterLog(LocalReplica replica, long term, long epoch, Quo
 
     private void Propose(in TailEntry entry)
     {
-        replica.Raft.Propose(entry.Encode(), term);
+        replica.Raft.Propose(entry.Encode(services.Host), term);
         if (!Interlocked.Exchange(ref _isBusy, true))
         {
             replica.Changed.Set();

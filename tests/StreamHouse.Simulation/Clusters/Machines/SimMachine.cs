@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Quorum.Replicas;
 using StreamHouse.Raft.Hosting.Logs;
+using StreamHouse.Raft.Hosting.Pooling;
 using StreamHouse.Raft.Hosting.Transport;
 using StreamHouse.Replication;
 using StreamHouse.Replication.Holding;
@@ -74,6 +75,8 @@ internal sealed class SimMachine : IDisposable
     /// <summary>Runs in each process once its cluster serves.</summary>
     public Func<ReplicatedNode, Task>? Work { get; set; }
 
+    public RaftReplicaHost? ReplicaHost { get; private set; }
+
     /// <summary>Sees each file that is written.</summary>
     public Action<string, byte[]>? Wrote { get; set; }
 
@@ -123,10 +126,16 @@ internal sealed class SimMachine : IDisposable
     }
 
     /// <summary>Creates the real host of the present process's quorum partitions.</summary>
-    public IReplicaHost CreateReplicaHost(TimeSpan tick) => new RaftReplicaHost(
-        new HolderOptions(Address, Name) { Tick = tick, Pause = 2 * tick, ReservedBytes = Options.ReservedBytes },
-        new HolderPorts(
-            new SimRaftPorts(_wires, this, Process, RaftService.Replicas), () => Folder.Replicas, () => Folder.FreeBytes, new SimLoggers(Process)));
+    public IReplicaHost CreateReplicaHost(TimeSpan tick)
+    {
+        // Few small slabs are reused often, and also run out.
+        PoolOptions pool = new(SlabBytes: 1024, SlabsMax: 32, OnFree: static array => Array.Fill(array, (byte)0xDD));
+        SimRaftPorts raft = new(_wires, this, Process, RaftService.Replicas);
+        ReplicaHost = new(
+            new HolderOptions(Address, Name) { Tick = tick, Pause = 2 * tick, ReservedBytes = Options.ReservedBytes, Pool = pool },
+            new HolderPorts(raft, () => Folder.Replicas, () => Folder.FreeBytes, new SimLoggers(Process)));
+        return ReplicaHost;
+    }
 
     /// <summary>Runs <c>--recover</c> on the stopped machine.</summary>
     public Task<RecoveryReport> RecoverAsync()

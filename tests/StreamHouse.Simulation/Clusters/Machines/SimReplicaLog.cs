@@ -11,7 +11,8 @@ internal sealed class SimReplicaLog(SimMachine machine) : IRaftLog
 
     public void Write(ReadOnlySpan<LogRecord> records)
     {
-        foreach (LogRecord record in records)
+        LogRecord[] stored = Array.ConvertAll(records.ToArray(), record => record with { Payload = record.Payload.ToArray() });
+        foreach (LogRecord record in stored)
         {
             if (record.Kind == LogRecordKind.Removal)
             {
@@ -22,7 +23,7 @@ internal sealed class SimReplicaLog(SimMachine machine) : IRaftLog
                 (Groups.GetValueOrDefault(record.Group) ?? (Groups[record.Group] = new(record.Group))).Apply(record);
             }
         }
-        foreach (LogRecord record in records)
+        foreach (LogRecord record in stored)
         {
             machine.Synced?.Invoke(record);
         }
