@@ -28,6 +28,7 @@ public sealed class PeerCalls(string folder)
         ["open-image"] = ("ImageRequest", "ImageOffer"),
         ["read-image"] = ("ImagePiece", null),
         ["store-copy"] = ("CopyRow", "Boolean"),
+        ["build-copy"] = ("CopyRecipe", "RecipeOutcome"),
         ["read-copy"] = ("CopyRange", null),
         ["check-copy"] = ("String", "Boolean"),
         ["fetch-copy"] = ("String", "Boolean"),

@@ -169,6 +169,7 @@ internal sealed class SegmentPut(
             });
         }
         SegmentObject segment = builder.Build();
+        segment = segment with { Content = new TailContent(segment, slices) };
         return Parks ? segment with { Key = SegmentKeys.Parked(services.ClusterId, segment.Id) } : segment;
     }
 }

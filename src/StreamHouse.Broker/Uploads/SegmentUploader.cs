@@ -155,6 +155,10 @@ internal sealed class SegmentUploader : IBypassUploads, IAsyncDisposable
             }
             TaskCompletionSource ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
             List<SealedSlice> slices = Seal(_queue.Take(), ended.Task);
+            if (slices is [{ Partition.Durability.IsReplicated: true }, ..])
+            {
+                _queue.Vary(_services.Random);
+            }
             if (slices.Count > 0)
             {
                 Interlocked.Increment(ref _inFlight);

@@ -21,6 +21,7 @@ internal sealed class UploadQueue<TPartition>(UploadOptions options, PutTimes ti
     private long? _lastEnd;
     private bool _flush;
     private int _longIntervals;
+    private long _dueBytes = options.FlushBytes;
 
     /// <summary>Whether no partition waits for an upload.</summary>
     public bool IsEmpty
@@ -52,9 +53,9 @@ internal sealed class UploadQueue<TPartition>(UploadOptions options, PutTimes ti
             {
                 _ready.Add(partition);
             }
-            bool below = _bytes < options.FlushBytes;
+            bool below = _bytes < _dueBytes;
             _bytes += bytes;
-            return first || (below && _bytes >= options.FlushBytes);
+            return first || (below && _bytes >= _dueBytes);
         }
     }
 
@@ -99,7 +100,7 @@ internal sealed class UploadQueue<TPartition>(UploadOptions options, PutTimes ti
             {
                 return Timeout.InfiniteTimeSpan;
             }
-            if (_flush || _bytes >= options.FlushBytes)
+            if (_flush || _bytes >= _dueBytes)
             {
                 return TimeSpan.Zero;
             }
@@ -113,6 +114,15 @@ internal sealed class UploadQueue<TPartition>(UploadOptions options, PutTimes ti
     {
         TimeSpan left = since is { } start ? time - clock.GetElapsedTime(start) : TimeSpan.Zero;
         return left > TimeSpan.Zero ? left : TimeSpan.Zero;
+    }
+
+    /// <summary>Lets the next upload begin up to a quarter sooner. Evenly loaded leaders would otherwise write to the same disks at once.</summary>
+    public void Vary(IRandomSource random)
+    {
+        lock (_lock)
+        {
+            _dueBytes = (long)(options.FlushBytes * (1 - (random.NextDouble() / 4)));
+        }
     }
 
     /// <summary>Notes that an upload has ended.</summary>

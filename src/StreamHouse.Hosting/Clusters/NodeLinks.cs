@@ -38,7 +38,7 @@ internal sealed class NodeLinks : INodeLinks, IDisposable
         message.Headers.TryAddWithoutValidation(ClusterSecret.Header, _secret.Value);
         try
         {
-            bool isBulk = call is CallNames.StoreCopy or CallNames.ReadCopy or CallNames.ReadImage;
+            bool isBulk = call is CallNames.StoreCopy or CallNames.BuildCopy or CallNames.ReadCopy or CallNames.ReadImage;
             using HttpResponseMessage response = await (isBulk ? _bulk : _control).SendAsync(message, ct);
             return await ReadAsync(address, response, ct);
         }

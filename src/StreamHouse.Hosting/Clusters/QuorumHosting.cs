@@ -105,6 +105,7 @@ internal sealed class QuorumHosting(Surroundings host, DataFolder? folder, Liste
         DriveInfo disk = new(folder.Path);
         RaftReplicaHost replicas = new(options, new(raft, OpenLog, () => disk.AvailableFreeSpace, host.Logs));
         undo.Add(() => new(replicas.CloseAsync()));
+        host.Node?.UseTails(new RaftTails(replicas));
         return replicas;
 
         IRaftLog OpenLog() => host.Node?.Files is FolderObjectStore copies

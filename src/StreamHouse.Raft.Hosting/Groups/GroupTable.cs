@@ -88,6 +88,8 @@ internal sealed class GroupTable(Dictionary<long, StoredGroup> stored) : IGroupI
         }
     }
 
+    public ManagedGroup? FindManaged(long id) => _replicas.TryGetValue(id, out Replica? replica) ? new(replica) : null;
+
     /// <summary>Deletes the replica or the tombstone of a managed group, running or not.</summary>
     public void Remove(long id, bool leavesTombstone)
     {

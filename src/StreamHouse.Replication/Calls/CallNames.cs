@@ -21,6 +21,7 @@ internal static class CallNames
 
     // To a node with copies.
     public const string StoreCopy = "store-copy";
+    public const string BuildCopy = "build-copy";
     public const string ReadCopy = "read-copy";
     public const string CheckCopy = "check-copy";
     public const string FetchCopy = "fetch-copy";

@@ -26,9 +26,14 @@ internal sealed class NodeCalls(INodeLinks links, INodeService self, RosterBook 
     public string NameOf(int id) => book.Roster?.Find(id)?.Name ?? $"{id}";
 
     /// <summary>Sends JSON, and returns the JSON of the reply.</summary>
-    public async Task<TReply> AskAsync<TReply>(CallTarget to, string call, object head, TimeSpan limit, CancellationToken ct)
+    public Task<TReply> AskAsync<TReply>(CallTarget to, string call, object head, TimeSpan limit, CancellationToken ct) =>
+        AskAsync<TReply>(to, call, head, [], limit, ct);
+
+    /// <summary>Does the same with a body in pieces.</summary>
+    public async Task<TReply> AskAsync<TReply>(
+        CallTarget to, string call, object head, IReadOnlyList<ReadOnlyMemory<byte>> body, TimeSpan limit, CancellationToken ct)
     {
-        using PooledBytes reply = await SendAsync(to, call, head, default, limit, ct);
+        using PooledBytes reply = await ExchangeAsync(to, call, [.. Encode(to, head, default), .. body], limit, ct);
         try
         {
             return ClusterJson.Read<TReply>(reply.Memory.Span);
@@ -41,9 +46,14 @@ internal sealed class NodeCalls(INodeLinks links, INodeService self, RosterBook 
 
     /// <summary>Returns the content of the reply, or throws its failure.</summary>
     /// <exception cref="NodeUnavailableException">No reply has arrived in time.</exception>
-    public async Task<PooledBytes> SendAsync(CallTarget to, string call, object head, ReadOnlyMemory<byte> body, TimeSpan limit, CancellationToken ct)
+    public Task<PooledBytes> SendAsync(CallTarget to, string call, object head, ReadOnlyMemory<byte> body, TimeSpan limit, CancellationToken ct) =>
+        ExchangeAsync(to, call, Encode(to, head, body), limit, ct);
+
+    private ReadOnlyMemory<byte>[] Encode(CallTarget to, object head, ReadOnlyMemory<byte> body) =>
+        new Envelope(book.Cluster, to.Id, ClusterJson.Write(head), body).Encode();
+
+    private async Task<PooledBytes> ExchangeAsync(CallTarget to, string call, ReadOnlyMemory<byte>[] request, TimeSpan limit, CancellationToken ct)
     {
-        ReadOnlyMemory<byte>[] request = new Envelope(book.Cluster, to.Id, ClusterJson.Write(head), body).Encode();
         using CancellationTokenSource late = new(limit, clock);
         await using CancellationTokenRegistration cancelled = ct.UnsafeRegister(static s => ((CancellationTokenSource)s!).Cancel(), late);
         try

@@ -24,17 +24,26 @@ internal sealed class CopyCalls(NodeCalls calls, ICopyStore rows, CopyHolder? ho
 
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(2);
 
+    private int _storingWhole;
+
     public CopyHolder? Holder => holder;
 
+    /// <summary>Null until the engine has replicas.</summary>
+    public IReplicaTails? Tails { get; set; }
+
+    /// <summary>Whether this node stores an object that has arrived whole. Appends on another node may wait for it.</summary>
+    public bool IsStoringWhole => Volatile.Read(ref _storingWhole) > 0;
+
     /// <summary>See <see cref="CopyHolder.StoreAsync"/>.</summary>
-    public async Task<bool> StoreAsync(int node, CopyRow copy, ReadOnlyMemory<byte> content, CancellationToken ct)
+    public async Task<bool> StoreAsync(int node, CopyRow copy, CopyContent content, CancellationToken ct)
     {
         if (IsHere(node))
         {
-            return await holder!.StoreAsync(copy, content, ct);
+            return await holder!.StoreAsync(copy, content.Pieces, ct);
         }
-        using PooledBytes reply = await calls.SendAsync(calls.Find(node), CallNames.StoreCopy, copy, content, TimeFor(copy.Bytes, WriteTimeout), ct);
-        return reply.Memory.Span.SequenceEqual("true"u8);
+        (CallTarget to, TimeSpan limit) = (calls.Find(node), TimeFor(copy.Bytes, WriteTimeout));
+        return await CopyRecipes.SendAsync(copy, content, (recipe, rest) => calls.AskAsync<RecipeOutcome>(to, CallNames.BuildCopy, recipe, rest, limit, ct))
+            ?? await calls.AskAsync<bool>(to, CallNames.StoreCopy, copy, content.Pieces, limit, ct);
     }
 
     /// <summary>See <see cref="IObjectStore.ReadAsync"/>.</summary>
@@ -73,6 +82,7 @@ internal sealed class CopyCalls(NodeCalls calls, ICopyStore rows, CopyHolder? ho
     public Task<PooledBytes>? Answer(string call, Envelope request, CancellationToken ct) => holder is null ? null : call switch
     {
         CallNames.StoreCopy => AnswerStoreAsync(holder, request.Read<CopyRow>(), request.Body, ct),
+        CallNames.BuildCopy => AnswerBuildAsync(holder, request.Read<CopyRecipe>(), request.Body, ct),
         CallNames.ReadCopy => AnswerReadAsync(holder.Files, request.Read<CopyRange>(), ct),
         CallNames.CheckCopy => AnswerCheckAsync(holder, request.Read<string>(), ct),
         CallNames.FetchCopy => AnswerFetchAsync(holder, request.Read<string>(), ct),
@@ -81,10 +91,23 @@ internal sealed class CopyCalls(NodeCalls calls, ICopyStore rows, CopyHolder? ho
 
     private static TimeSpan TimeFor(long bytes, TimeSpan least) => least + TimeSpan.FromSeconds(bytes >> 20);
 
-    private static async Task<PooledBytes> AnswerStoreAsync(CopyHolder holder, CopyRow copy, ReadOnlyMemory<byte> content, CancellationToken ct) =>
-        content.Length == copy.Bytes && Crc32C.Compute(content.Span) == copy.Checksum
-            ? Replies.Of(await holder.StoreAsync(copy, content, ct))
-            : throw new IOException($"'{copy.Key}' has arrived with a wrong checksum.");
+    private async Task<PooledBytes> AnswerStoreAsync(CopyHolder holder, CopyRow copy, ReadOnlyMemory<byte> content, CancellationToken ct)
+    {
+        Interlocked.Increment(ref _storingWhole);
+        try
+        {
+            return content.Length == copy.Bytes && Crc32C.Compute(content.Span) == copy.Checksum
+                ? Replies.Of(await holder.StoreAsync(copy, [content], ct))
+                : throw new IOException($"'{copy.Key}' has arrived with a wrong checksum.");
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _storingWhole);
+        }
+    }
+
+    private async Task<PooledBytes> AnswerBuildAsync(CopyHolder holder, CopyRecipe recipe, ReadOnlyMemory<byte> sent, CancellationToken ct) =>
+        Replies.Of(await CopyRecipes.BuildAsync(recipe, sent, Tails, pieces => holder.StoreAsync(recipe.Copy, pieces, ct)));
 
     public static Task<PooledBytes> AnswerReadAsync(IObjectStore files, CopyRange range, CancellationToken ct) =>
         Replies.FillAsync(Math.Clamp(range.Bytes, 0, RangeBytesMax), reply => files.ReadAsync(range.Key, range.Position, reply, ct));

@@ -33,7 +33,7 @@ internal sealed class CopyHolder(INodeFolder folder, ICopyStore rows, RosterBook
 
     /// <summary>Syncs and registers a copy of a new object. The content has the row's checksum.</summary>
     /// <returns>False if another PUT has the key.</returns>
-    public Task<bool> StoreAsync(CopyRow copy, ReadOnlyMemory<byte> content, CancellationToken ct) => _gates.RunAsync(copy.Key, async () =>
+    public Task<bool> StoreAsync(CopyRow copy, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct) => _gates.RunAsync(copy.Key, async () =>
     {
         copy = copy with { Node = book.Id };
         NoteNew(copy.Key, false);
@@ -50,7 +50,7 @@ internal sealed class CopyHolder(INodeFolder folder, ICopyStore rows, RosterBook
                 // A PUT that has lost the key was cancelled before it could delete its file.
                 await Files.DeleteAsync(copy.Key, ct);
             }
-            await Files.PutAsync(copy.Key, [content], ct);
+            await Files.PutAsync(copy.Key, content, ct);
         }
         bool isStored = await RegisterOrDeleteAsync(copy, CopyOrigin.Put, ct);
         NoteNew(copy.Key, isStored);
@@ -67,7 +67,7 @@ internal sealed class CopyHolder(INodeFolder folder, ICopyStore rows, RosterBook
         using PooledBytes? content = await fetch();
         return content is not null && await _gates.RunAsync(key, async () =>
         {
-            if (!await TryPutAsync(key, content.Memory, ct))
+            if (!await TryPutAsync(key, [content.Memory], ct))
             {
                 if (await ReconcileHeldAsync(key, ct) is { State: CopyState.Sound })
                 {
@@ -99,9 +99,9 @@ internal sealed class CopyHolder(INodeFolder folder, ICopyStore rows, RosterBook
     private bool HasRoomFor(long bytes) => folder.FreeBytes - bytes >= book.Options.ReservedBytes;
 
     // Equal disks fill together. Without the reserve, all logs would fail at once, and no topic could be deleted.
-    private async Task<bool> TryPutAsync(string key, ReadOnlyMemory<byte> content, CancellationToken ct)
+    private async Task<bool> TryPutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct)
     {
-        if (!HasRoomFor(Math.Max(ReadBytes, content.Length)))
+        if (!HasRoomFor(Math.Max(ReadBytes, content.Sum(static piece => (long)piece.Length))))
         {
             throw new ObjectStoreFullException(
                 $"The disk of node '{book.Options.Name}' has only the {book.Options.ReservedBytes >> 20} MiB left that its log needs "
@@ -109,7 +109,7 @@ internal sealed class CopyHolder(INodeFolder folder, ICopyStore rows, RosterBook
         }
         try
         {
-            await Files.PutAsync(key, [content], ct);
+            await Files.PutAsync(key, content, ct);
             return true;
         }
         catch (ObjectExistsException)

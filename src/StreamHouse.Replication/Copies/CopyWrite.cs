@@ -1,17 +1,16 @@
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Segments;
-using StreamHouse.Replication.Ports;
 using StreamHouse.Replication.Rosters;
 
 namespace StreamHouse.Replication.Copies;
 
 /// <summary>One PUT. It has succeeded when a majority of its copies are synced and registered. The others may follow later.</summary>
 /// <param name="copy">The object.</param>
-/// <param name="content">A copy of its bytes. This class disposes it.</param>
+/// <param name="content">Its bytes. This class releases them.</param>
 /// <param name="calls">Reaches the nodes.</param>
 /// <param name="book">Knows the nodes.</param>
 /// <param name="clock">The clock.</param>
-internal sealed class CopyWrite(CopyRow copy, PooledBytes content, CopyCalls calls, RosterBook book, TimeProvider clock)
+internal sealed class CopyWrite(CopyRow copy, CopyContent content, CopyCalls calls, RosterBook book, TimeProvider clock)
 {
     /// <summary>Without a majority after this time, a further node gets the object.</summary>
     private static readonly TimeSpan SpareAfter = TimeSpan.FromMilliseconds(500);
@@ -38,12 +37,12 @@ internal sealed class CopyWrite(CopyRow copy, PooledBytes content, CopyCalls cal
         {
             await attempt;
         }
-        content.Dispose();
+        content.Release();
     }
 
     private async Task<Exception?> DecideAsync(ClusterShape shape, CancellationToken ct)
     {
-        (List<RosterEntry> nodes, int ready) = Placement.OrderForWriting(copy.Key, book);
+        (List<RosterEntry> nodes, int ready) = Placement.OrderForWriting(copy.Key, book, await MeasureReplicasAsync(shape));
         Attempt[] ended = [];
         int spares = 0;
         while (true)
@@ -76,11 +75,23 @@ internal sealed class CopyWrite(CopyRow copy, PooledBytes content, CopyCalls cal
         }
     }
 
+    /// <summary>Returns the bytes of the object that other nodes have already, if there is a choice of nodes.</summary>
+    private async Task<Dictionary<string, long>?> MeasureReplicasAsync(ClusterShape shape)
+    {
+        if (calls.Tails is not { } tails || book.Roster!.Nodes.Count <= shape.Copies)
+        {
+            return null;
+        }
+        string[][] partners = await TaskWaits.AllAsync(content.Replicated.Select(range => tails.ListPartnersAsync(range.Group)));
+        return partners.SelectMany((names, i) => names.Select(name => (Name: name, content.Replicated[i].Bytes)))
+            .AggregateBy(held => held.Name, 0L, (sum, held) => sum + held.Bytes).ToDictionary();
+    }
+
     private async Task<Attempt> TryAsync(RosterEntry node, CancellationToken ct)
     {
         try
         {
-            return new(node, await calls.StoreAsync(node.Id, copy, content.Memory, ct), null);
+            return new(node, await calls.StoreAsync(node.Id, copy, content, ct), null);
         }
         catch (Exception e)
         {

@@ -1,8 +1,6 @@
 using StreamHouse.Broker;
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Segments;
-using StreamHouse.Records;
-using StreamHouse.Replication.Ports;
 using StreamHouse.Replication.Rosters;
 
 namespace StreamHouse.Replication.Copies;
@@ -21,10 +19,10 @@ internal sealed class CopyWriter(CopyCalls calls, RosterBook book, IRandomSource
     /// <summary>See <see cref="Broker.Segments.IObjectStore.PutAsync(string, IReadOnlyList{ReadOnlyMemory{byte}}, CancellationToken)"/>.</summary>
     public async Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> pieces, CancellationToken ct)
     {
-        var content = PooledBytes.Join(pieces);
+        var content = CopyContent.Keep(pieces);
         Span<byte> put = stackalloc byte[sizeof(long)];
         random.Fill(put);
-        CopyRow copy = new(key, 0, BitConverter.ToInt64(put) | 1, Crc32C.Compute(content.Memory.Span), content.Length);
+        CopyRow copy = new(key, 0, BitConverter.ToInt64(put) | 1, content.Checksum, content.Bytes);
         CopyWrite write = new(copy, content, calls, book, tasks.Clock);
         Flight flight = new(copy);
         lock (_lock)

@@ -14,10 +14,13 @@ internal static class Placement
     /// <param name="nodes">The candidates.</param>
     /// <param name="usedZones">The zones of the copies that exist.</param>
     /// <param name="preferred">A node that comes first among equals.</param>
-    public static List<RosterEntry> Spread(string key, IEnumerable<RosterEntry> nodes, IEnumerable<string> usedZones, int preferred)
+    /// <param name="held">The bytes of the object that nodes have as replicas, by name. Those with the most come next.</param>
+    public static List<RosterEntry> Spread(
+        string key, IEnumerable<RosterEntry> nodes, IEnumerable<string> usedZones, int preferred, Dictionary<string, long>? held = null)
     {
         uint hash = Crc32C.Compute(MemoryMarshal.AsBytes(key.AsSpan()));
-        List<RosterEntry> left = [.. nodes.OrderBy(n => n.Id != preferred).ThenBy(n => BitOperations.Crc32C(hash, (uint)n.Id) * 0x9E3779B1)];
+        List<RosterEntry> left = [.. nodes.OrderBy(n => n.Id != preferred).ThenByDescending(n => held?.GetValueOrDefault(n.Name))
+            .ThenBy(n => BitOperations.Crc32C(hash, (uint)n.Id) * 0x9E3779B1)];
         List<string> zones = [.. usedZones];
         List<RosterEntry> order = [];
         while (left.MinBy(n => zones.Count(zone => zone == n.Zone)) is { } next)
@@ -31,11 +34,11 @@ internal static class Placement
 
     /// <summary>Orders the members for a new object.</summary>
     /// <returns>The nodes, and how many of the first are live and have room.</returns>
-    public static (List<RosterEntry> Nodes, int Ready) OrderForWriting(string key, RosterBook book)
+    public static (List<RosterEntry> Nodes, int Ready) OrderForWriting(string key, RosterBook book, Dictionary<string, long>? held = null)
     {
         ILookup<bool, RosterEntry> members = (book.Roster?.Nodes ?? []).Where(n => n.State == NodeState.Member)
             .ToLookup(n => Find(book.News, n.Id) is { IsLive: true, IsFull: false });
-        List<RosterEntry> ready = Spread(key, members[true], [], book.Id);
+        List<RosterEntry> ready = Spread(key, members[true], [], book.Id, held);
         return ([.. ready, .. Spread(key, members[false], [], book.Id)], ready.Count);
     }
 

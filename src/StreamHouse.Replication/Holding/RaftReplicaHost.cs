@@ -114,6 +114,12 @@ internal sealed class RaftReplicaHost(HolderOptions options, HolderPorts ports) 
 
     public void Remove(long group, bool leavesTombstone) => Host.Groups.Remove(ReplicaLabels.HostGroupOf(group), leavesTombstone);
 
+    /// <summary>Reads a group's core on its own thread, if a replica runs here.</summary>
+    public Task InspectAsync(long group, Action<RaftNode> read) =>
+        _host?.Groups.FindManaged(ReplicaLabels.HostGroupOf(group))?.InspectAsync(read) ?? Task.CompletedTask;
+
+    public string? FindName(int holder) => _holders?.GetValueOrDefault(holder).Name;
+
     private RaftHostOptions OptionsOf(Guid clusterId)
     {
         Span<byte> random = stackalloc byte[sizeof(int)];
@@ -131,7 +137,7 @@ internal sealed class RaftReplicaHost(HolderOptions options, HolderPorts ports) 
             DiskStallTimeout = TimeSpan.FromSeconds(3),
             Loggers = ports.Loggers,
             LogsRefusals = false,
-            FindName = id => _holders?.GetValueOrDefault(id).Name,
+            FindName = FindName,
 
             // Leaders stop at the reserve. A follower with a smaller disk goes on, but leaves the last quarter to votes and the metadata.
             Managed = new(options.Pause, () => _canServe, () => Volatile.Read(ref _freeBytes) < options.ReservedBytes / 4) { Pool = Pool },

@@ -74,6 +74,12 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
         return (members.Length, _book.Roster.Shape.Copies, Array.Find(members, n => n.Schema < QuorumSchema)?.Name);
     }
 
+    /// <inheritdoc cref="Copies.CopyCalls.IsStoringWhole"/>
+    public bool IsStoringWhole => _parts.Copies.IsStoringWhole;
+
+    /// <summary>Lets the node build copies from the batches of its replicas.</summary>
+    public void UseTails(IReplicaTails tails) => _parts.Copies.Tails = tails;
+
     /// <summary>For tests that inspect the node.</summary>
     internal (RosterBook Book, MetadataReplica? Replica) Inside => (_book, _replica);
 

@@ -134,6 +134,7 @@ internal sealed class SimMachine : IDisposable
         ReplicaHost = new(
             new HolderOptions(Address, Name) { Tick = tick, Pause = 2 * tick, ReservedBytes = Options.ReservedBytes, Pool = pool },
             new HolderPorts(raft, () => Folder.Replicas, () => Folder.FreeBytes, new SimLoggers(Process)));
+        Node?.UseTails(new RaftTails(ReplicaHost));
         return ReplicaHost;
     }
 
