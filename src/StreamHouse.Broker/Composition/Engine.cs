@@ -21,14 +21,17 @@ internal sealed class Engine
     {
         (Core, Parts) = (core, parts);
         Gauges = new EngineGauges(core.Memory, core.NodeLog, core.Cache, core.Damaged, Uploads, core.Catalog, Led, parts.Follower);
+        TransactionShards shards = new(parts.Groups, Led.Find, parts.Follower, parts.ForwardsAll);
+        Coordinator = ComposeTransactions(shards);
         Peer = new PeerRequests(parts.Led.AppendForPeer, Led, core.Slices, core.Ports.Clock)
         {
             Witness = parts.Witness,
             Replicas = parts.Survey is { } survey ? survey.AnswerAsync : null,
             Tails = parts.Reads.Tails,
+            Transactions = Coordinator,
         };
-        Coordinator = ComposeTransactions();
-        parts.Writes.TransactionCheck.Connect(Coordinator);
+        parts.Writes.TransactionCheck.Connect(
+            core.Ports.PeerCalls is { } peers ? new ClaimSender(Coordinator, peers, shards.FindOtherCoordinator) : Coordinator);
         (Monitor, Server) = ComposeReports();
         Recovery = core.Ports.Exports is { } exports ? new RecoveryParts(core, parts, exports) : null;
         Links = new LinkParts(core, parts, Recovery?.Admin);
@@ -65,16 +68,14 @@ internal sealed class Engine
 
     public ISplits Splits => Splitting.Admin;
 
-    private TransactionCoordinator ComposeTransactions()
+    private TransactionCoordinator ComposeTransactions(TransactionShards shards)
     {
         BrokerPorts ports = Core.Ports;
         TransactionServices services = new(
             ports.Metadata, Parts.AgentGroup ?? "", Core.Options.Transactions, ports.Clock, ports.Metrics, Core.Loops,
             Core.Logger<TransactionCoordinator>());
         return new TransactionCoordinator(
-            services, new TransactionShards(Parts.Groups, Led.Find, Parts.Follower, Parts.ForwardsAll),
-            new OpenPartitions(ports.Metadata, Led.Find, ListRemoteProducersAsync),
-
+            services, shards, new OpenPartitions(ports.Metadata, Led.Find, ListRemoteProducersAsync),
             Parts.Groups, Core.Catalog.Find, Parts.Partitions.WriteMarkerAsync, Parts.Partitions.NewProducerIdAsync);
     }
 

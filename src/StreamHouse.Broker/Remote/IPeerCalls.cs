@@ -34,6 +34,11 @@ public interface IPeerCalls : IWitnessCalls, ILeaderCalls
     /// <exception cref="BrokerException">The process refused the request, or did not answer.</exception>
     Task WriteMarkerAsync(ClusterNode leader, TopicPartition partition, TransactionMarker marker, CancellationToken ct);
 
+    /// <summary>See <see cref="PeerRequests.ClaimAsync"/>. Waits 2 s at most.</summary>
+    /// <exception cref="BrokerException">The process refused the request, or did not answer.</exception>
+    Task<int> ClaimAsync(ClusterNode coordinator, PartitionClaim claim, CancellationToken ct) =>
+        Task.FromException<int>(new BrokerException(BrokerErrorCode.InvalidRequest, "These connections carry no claims."));
+
     /// <summary>See <see cref="IPartitions.DeleteRecordsAsync"/>.</summary>
     /// <exception cref="BrokerException">The process refused the request, or did not answer.</exception>
     Task<long> DeleteRecordsAsync(ClusterNode leader, TopicPartition partition, long offset, CancellationToken ct);
@@ -49,6 +54,9 @@ public interface IPeerCalls : IWitnessCalls, ILeaderCalls
     /// <summary>Closes the connections to processes that have left the cluster.</summary>
     void Forget(Func<Guid, bool> hasLeft);
 }
+
+/// <summary>A partition in which a producer has begun to write within a transaction.</summary>
+public readonly record struct PartitionClaim(string TransactionalId, long ProducerId, short ProducerEpoch, TopicPartition Partition);
 
 /// <summary>A batch for the leader of its partition.</summary>
 /// <param name="Request">The batch.</param>

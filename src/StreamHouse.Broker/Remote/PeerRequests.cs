@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using StreamHouse.Broker.Partitions;
+using StreamHouse.Broker.Producers;
 using StreamHouse.Broker.Reading;
 using StreamHouse.Broker.Witnesses;
 using StreamHouse.Contracts;
@@ -33,6 +34,12 @@ public sealed class PeerRequests
 
     /// <summary>Answers questions about this process's replicas. Null if it holds none.</summary>
     internal Func<byte[], Task<byte[]>>? Replicas { get; init; }
+
+    internal ITransactionCheck Transactions { get; init; } = null!;
+
+    /// <summary>Adds a partition to a producer's transaction, or begins one with it. Returns the number of the transaction.</summary>
+    public Task<int> ClaimAsync(PartitionClaim claim, CancellationToken ct) =>
+        Transactions.CheckAsync(new(claim.TransactionalId, AddsPartition: true), claim.ProducerId, claim.ProducerEpoch, claim.Partition, ct);
 
     /// <summary>See <see cref="IPeerCalls.AskReplicasAsync"/>.</summary>
     public async Task<byte[]> AnswerForReplicasAsync(byte[] question) => await (Replicas?.Invoke(question)

@@ -7,7 +7,7 @@ using StreamHouse.Contracts.Transactions;
 namespace StreamHouse.Broker.Transactions;
 
 /// <summary>
-/// Applies the requests of producers to their rows. Each request reads the row and stores the next one. It starts again if another process was
+/// Applies the requests of producers to their rows. Each request reads or guesses the row, and stores the next one. It starts again if another process was
 /// faster. A repeated request has no further effect, so a lost response does no harm. <see cref="ITransactionCoordinator"/> describes the parameters.
 /// </summary>
 internal sealed class ProducerRequests(
@@ -53,14 +53,14 @@ internal sealed class ProducerRequests(
     public async Task<int> AddAsync(
         string id, ProducerIdentity producer, IReadOnlyCollection<TopicPartition> partitions, bool isImplicit, CancellationToken ct)
     {
-        while (true)
+        for (StoredTransaction? guess = GuessForAdding(id, producer, partitions); ; guess = null)
         {
-            StoredTransaction row = Held(await rows.FindInTimeAsync(id, ct), producer);
+            StoredTransaction row = guess ?? Held(await rows.FindInTimeAsync(id, ct), producer);
             StoredTransaction open = row.State != TransactionState.Ongoing
                 ? (await rows.FinishAsync(row, ct)).Begin(services.Clock.GetUtcNow(), isImplicit)
                 : row.IsImplicit && !isImplicit ? row with { IsImplicit = false } : row;
             StoredTransaction next = open.Add(partitions, services.Options.PartitionsMax, services.Latch);
-            if (ReferenceEquals(next, row) || await rows.TryChangeAsync(row, next, ct))
+            if (ReferenceEquals(next, row) ? guess is null : await rows.TryChangeAsync(row, next, ct))
             {
                 return next.Number;
             }
@@ -73,9 +73,9 @@ internal sealed class ProducerRequests(
 
     public async Task<ProducerIdentity> EndAsync(string id, ProducerIdentity producer, bool commits, bool bumpsEpoch, CancellationToken ct)
     {
-        while (true)
+        for (StoredTransaction? guess = rows.Guess(id, producer); ; guess = null)
         {
-            StoredTransaction? found = await rows.FindInTimeAsync(id, ct);
+            StoredTransaction? found = guess is { State: TransactionState.Ongoing } ? guess : await rows.FindInTimeAsync(id, ct);
             bool isBumped = bumpsEpoch && found is { State: not TransactionState.Empty } && found.Previous == producer;
             StoredTransaction row = isBumped ? found! : Held(found, producer);
             StoredTransaction? ended = row;
@@ -108,6 +108,11 @@ internal sealed class ProducerRequests(
             }
         }
     }
+
+    // A guess must cause neither a refusal nor a marker.
+    private StoredTransaction? GuessForAdding(string id, ProducerIdentity producer, IReadOnlyCollection<TopicPartition> partitions) =>
+        rows.Guess(id, producer) is { } row && !row.IsExhausted() && (!row.IsDecided || markers.HasFinished(row))
+        && row.Partitions.Count + partitions.Count <= services.Options.PartitionsMax ? row : null;
 
     private static StoredTransaction Held(StoredTransaction? row, ProducerIdentity caller) =>
         row is not null && row.IsHeldBy(caller) ? row : throw row.Refuse(caller);

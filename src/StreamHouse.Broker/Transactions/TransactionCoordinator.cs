@@ -27,6 +27,7 @@ internal sealed class TransactionCoordinator : ITransactionCoordinator, ITransac
     private readonly MarkerWriter _markers;
     private readonly TransactionRows _rows;
     private readonly ProducerRequests _requests;
+    private readonly JoinedClaims _claims;
     private readonly OperatorAborts _aborts;
     private Task _scanning = Task.CompletedTask;
     private long _loggedAt = -1;
@@ -47,6 +48,7 @@ internal sealed class TransactionCoordinator : ITransactionCoordinator, ITransac
         _markers = new MarkerWriter(services, writeMarker);
         _rows = new TransactionRows(services, _markers);
         _requests = new ProducerRequests(services, _rows, _markers, newProducerId);
+        _claims = new((id, producer, take) => GrowAsync(id, () => _requests.AddAsync(id, producer, take(), isImplicit: true, CancellationToken.None)));
         _aborts = new OperatorAborts(services, _rows, _markers, open, newProducerId);
         Scan = new TransactionScan(services, _rows, _markers, shards);
         services.Metrics.Observe(BrokerGauge.UnfinishedTransactions, () => Scan.Unfinished);
@@ -171,7 +173,7 @@ internal sealed class TransactionCoordinator : ITransactionCoordinator, ITransac
         ProducerIdentity producer = new(producerId, epoch);
         if (claim.AddsPartition)
         {
-            return await AddAsync(claim.TransactionalId, producer, [partition], isImplicit: true, ct);
+            return await _claims.AddAsync(claim.TransactionalId, producer, partition);
         }
         StoredTransaction open = await _requests.FindOpenAsync(claim.TransactionalId, producer, ct);
         return open.Partitions.Contains(partition) ? open.Number : throw new BrokerException(

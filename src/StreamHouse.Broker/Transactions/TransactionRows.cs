@@ -9,7 +9,20 @@ namespace StreamHouse.Broker.Transactions;
 /// <summary>Reads and changes the rows of transactional ids. Starts the markers once an outcome is stored. Thread-safe.</summary>
 internal sealed class TransactionRows(TransactionServices services, MarkerWriter markers)
 {
+    private const int WrittenMax = 1024;
+    private const int WrittenPartitionsMax = 256;
+
+    private readonly Dictionary<string, StoredTransaction> _written = new(StringComparer.Ordinal);
     private bool _hasWritten;
+
+    /// <summary>Returns the row that this process last stored for a producer. It may be outdated, so only a successful write may rest on it.</summary>
+    public StoredTransaction? Guess(string id, ProducerIdentity producer)
+    {
+        lock (_written)
+        {
+            return _written.GetValueOrDefault(id) is { } row && row.IsHeldBy(producer) && !row.HasTimedOut(services.Clock.GetUtcNow()) ? row : null;
+        }
+    }
 
     /// <summary>Whether this process has tried to change a row since the last call.</summary>
     public bool TakeHasWritten() => Interlocked.Exchange(ref _hasWritten, false);
@@ -89,14 +102,31 @@ internal sealed class TransactionRows(TransactionServices services, MarkerWriter
         {
             PublishesOffsets = publishes, DropsOffsets = drops,
         };
+        bool isStored = false;
         try
         {
-            return await StorageFaults.TranslateAsync(() => services.Store.TryChangeTransactionAsync(services.AgentGroup, change, ct));
+            return isStored = await StorageFaults.TranslateAsync(() => services.Store.TryChangeTransactionAsync(services.AgentGroup, change, ct));
         }
         finally
         {
             // A write whose response was lost may have left work for the scan too.
             Volatile.Write(ref _hasWritten, true);
+            Remember(change.After, isStored);
+        }
+    }
+
+    private void Remember(StoredTransaction row, bool isStored)
+    {
+        lock (_written)
+        {
+            if (!_written.Remove(row.Id) && _written.Count >= WrittenMax)
+            {
+                _written.Clear();
+            }
+            if (isStored && row.Partitions.Count <= WrittenPartitionsMax)
+            {
+                _written.Add(row.Id, row);
+            }
         }
     }
 }

@@ -2,6 +2,7 @@ using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 
@@ -28,6 +29,9 @@ internal sealed class TransactionShards(
     public TopicPartition? ShardOf(string id) => groups.ShardOf(id);
 
     public bool Coordinates(string id) => cluster is null || (ShardOf(id) is { } shard && Leads(shard));
+
+    public ClusterNode? FindOtherCoordinator(string id) =>
+        cluster is not null && ShardOf(id) is { } shard && !Leads(shard) ? cluster.View.LeaderOf(shard).Node : null;
 
     public bool Serves(string id) => servesAll || Coordinates(id);
 

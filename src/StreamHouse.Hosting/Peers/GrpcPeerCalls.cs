@@ -35,6 +35,7 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
     private static readonly TimeSpan WitnessTimeout = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan ReplicasTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ClaimTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan TailsTimeout = TimeSpan.FromSeconds(3);
 
     private readonly ConcurrentDictionary<Guid, Peer> _peers = new();
@@ -147,6 +148,9 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
 
     public Task WriteMarkerAsync(ClusterNode leader, TopicPartition partition, TransactionMarker marker, CancellationToken ct) =>
         AskAsync(leader, c => c.WriteMarkerAsync(PeerMessages.Of(partition, marker), OptionsOf(ct)));
+
+    public async Task<int> ClaimAsync(ClusterNode coordinator, PartitionClaim claim, CancellationToken ct) => (await AskAsync(
+        coordinator, c => c.ClaimAsync(PeerMessages.Of(claim), deadline: DateTime.UtcNow + ClaimTimeout, cancellationToken: ct))).Number;
 
     public async Task<long> DeleteRecordsAsync(ClusterNode leader, TopicPartition partition, long offset, CancellationToken ct) => (await AskAsync(
         leader, c => c.DeleteRecordsAsync(

@@ -178,6 +178,14 @@ internal static class PeerMessages
         OpenOffset = producer.HasOpenOffset ? producer.OpenOffset : null,
     };
 
+    public static ClaimRequest Of(PartitionClaim claim) => new()
+    {
+        TransactionalId = claim.TransactionalId, ProducerId = claim.ProducerId, ProducerEpoch = claim.ProducerEpoch, Partition = Of(claim.Partition),
+    };
+
+    public static PartitionClaim Of(ClaimRequest request) =>
+        new(request.TransactionalId, request.ProducerId, (short)request.ProducerEpoch, Of(request.Partition));
+
     public static WriteMarkerRequest Of(TopicPartition partition, TransactionMarker marker) => new()
     {
         Partition = Of(partition), ProducerId = marker.ProducerId, ProducerEpoch = marker.ProducerEpoch, IsCommit = marker.IsCommit, Number = marker.Number,

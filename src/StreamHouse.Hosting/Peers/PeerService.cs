@@ -49,6 +49,7 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
         context.AddUnaryMethod(
             Rpc.Peer.V1.PeerService.DeleteRecords, [], static (service, request, call) => service.DeleteRecordsAsync(request, call));
         context.AddUnaryMethod(Rpc.Peer.V1.PeerService.WriteMarker, [], static (service, request, call) => service.WriteMarkerAsync(request, call));
+        context.AddUnaryMethod(Rpc.Peer.V1.PeerService.Claim, [], static (service, request, call) => service.ClaimAsync(request, call));
         context.AddUnaryMethod(Rpc.Peer.V1.PeerService.RefreshTopics, [], static (service, _, _) => service.RefreshTopicsAsync());
         context.AddUnaryMethod(Rpc.Peer.V1.PeerService.AppendAudit, [], static (_, request, call) => AppendAuditAsync(request, call));
         context.AddUnaryMethod(Rpc.Peer.V1.PeerService.ReadActivity, [], static (_, request, call) => ReadActivityAsync(request, call));
@@ -173,6 +174,9 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
             (await broker.Partitions.ListProducersAsync(PeerMessages.Of(request.Partition), context.CancellationToken)).Select(PeerMessages.Of));
         return response;
     }
+
+    private async Task<ClaimResponse> ClaimAsync(ClaimRequest request, ServerCallContext context) =>
+        new() { Number = await peer.ClaimAsync(PeerMessages.Of(request), context.CancellationToken) };
 
     private async Task<WriteMarkerResponse> WriteMarkerAsync(WriteMarkerRequest request, ServerCallContext context)
     {

@@ -42,6 +42,9 @@ internal sealed class DirectPeerCalls(Func<ClusterNode, LocalBroker?> find) : IP
     public Task WriteMarkerAsync(ClusterNode leader, TopicPartition partition, TransactionMarker marker, CancellationToken ct) =>
         Require(leader).Peer.WriteMarkerAsync(partition, PeerMessages.Of(PeerMessages.Of(partition, marker)), ct);
 
+    public Task<int> ClaimAsync(ClusterNode coordinator, PartitionClaim claim, CancellationToken ct) =>
+        Require(coordinator).Peer.ClaimAsync(PeerMessages.Of(PeerMessages.Of(claim)), ct);
+
     public Task<long> DeleteRecordsAsync(ClusterNode leader, TopicPartition partition, long offset, CancellationToken ct) =>
         Require(leader).Partitions.DeleteRecordsAsync(partition, offset, ct);
 

@@ -10,6 +10,7 @@ public static partial class PeerService
     internal static Method<AskGroupRequest, AskGroupResponse> AskGroup => __Method_AskGroup;
     internal static Method<ListProducersRequest, ListProducersResponse> ListProducers => __Method_ListProducers;
     internal static Method<WriteMarkerRequest, WriteMarkerResponse> WriteMarker => __Method_WriteMarker;
+    internal static Method<ClaimRequest, ClaimResponse> Claim => __Method_Claim;
     internal static Method<DeleteRecordsRequest, DeleteRecordsResponse> DeleteRecords => __Method_DeleteRecords;
     internal static Method<RefreshTopicsRequest, RefreshTopicsResponse> RefreshTopics => __Method_RefreshTopics;
     internal static Method<AppendAuditRequest, AppendAuditResponse> AppendAudit => __Method_AppendAudit;

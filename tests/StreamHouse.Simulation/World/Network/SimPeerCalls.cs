@@ -63,6 +63,9 @@ internal sealed class SimPeerCalls(SimWorld world, SimProcess process) : IPeerCa
             return true;
         });
 
+    public Task<int> ClaimAsync(ClusterNode coordinator, PartitionClaim claim, CancellationToken ct) =>
+        AskAsync(coordinator, broker => broker.Peer.ClaimAsync(claim, CancellationToken.None), TimeSpan.FromSeconds(2));
+
     public Task<long> DeleteRecordsAsync(ClusterNode leader, TopicPartition partition, long offset, CancellationToken ct) =>
         AskAsync(leader, broker => broker.Partitions.DeleteRecordsAsync(partition, offset, ct));
 
