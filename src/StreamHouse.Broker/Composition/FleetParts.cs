@@ -7,11 +7,13 @@ using StreamHouse.Broker.Leases;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Quorum.Replicas;
+using StreamHouse.Broker.Quorum.Replication;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Broker.Requests;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Broker.Witnesses;
+using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Composition;
 
@@ -105,6 +107,15 @@ internal sealed class FleetParts
         };
     }
 
+    private async Task AwaitLeadersAsync(IReadOnlyList<TopicDescription> topics)
+    {
+        foreach (IGrouping<bool, TopicDescription> alike in topics.GroupBy(topic => DurabilityRules.Of(topic.Durability).IsReplicated))
+        {
+            TopicPartition[] partitions = [.. alike.SelectMany(ReplicaAdmin.PartitionsOf)];
+            await (alike.Key ? Quorums.Admin.AwaitFoundingAsync(partitions) : Member.AwaitLeadersAsync(partitions));
+        }
+    }
+
     private TopicAdmin ComposeTopics(FleetBase fleet, LedPartitions led, SettingsKeeper settings)
     {
         (CoreParts core, BrokerPorts ports) = (fleet.Core, fleet.Core.Ports);
@@ -115,8 +126,7 @@ internal sealed class FleetParts
         {
             Replicas = Quorums.Rules,
             Regions = core.Regions,
-            AwaitLeaders = topic =>
-                DurabilityRules.Of(topic.Durability).IsReplicated ? Quorums.Admin.AwaitFoundingAsync(topic) : Member.AwaitLeadersAsync(topic),
+            AwaitLeaders = AwaitLeadersAsync,
             Announce = announcer is null ? null : announcer.AnnounceAsync,
             AnnounceToAll = announcer is null ? null : announcer.AnnounceToAllAsync,
         };

@@ -90,8 +90,8 @@ internal sealed class ClusterMember : IAsyncDisposable
     /// <summary>See <see cref="ICluster.ReadAsync"/>.</summary>
     public Task<ClusterView?> ReadAsync(bool isFresh) => _cluster.GetAsync(_leases.Applied, ApplyAsync, isFresh);
 
-    /// <summary>Waits until all partitions of a topic have a leader, but at most 2 s. Clients retry anyway.</summary>
-    public async Task AwaitLeadersAsync(TopicDescription topic)
+    /// <summary>Waits until all these partitions have a leader, but at most 2 s. Clients retry anyway.</summary>
+    public async Task AwaitLeadersAsync(TopicPartition[] partitions)
     {
         long started = _ports.Clock.GetTimestamp();
         _wake.Set();
@@ -103,7 +103,7 @@ internal sealed class ClusterMember : IAsyncDisposable
                 return;
             }
         }
-        while (!Enumerable.Range(0, topic.Partitions).All(p => _cluster.View.LeaderOf(new TopicPartition(topic.Id, p)).Node is not null)
+        while (!partitions.All(p => _cluster.View.LeaderOf(p).Node is not null)
             && _ports.Clock.GetElapsedTime(started) < LeadersMax);
     }
 

@@ -4,6 +4,9 @@ using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Topics;
 
+/// <summary>Places the partitions of a new topic.</summary>
+internal delegate List<ReplicaSet> PlaceTopic(int partitions, ReplicaRequest request);
+
 /// <summary>Chooses the servers for the replicas of new quorum partitions. Thread-safe.</summary>
 internal interface IReplicaPlacer
 {
@@ -18,8 +21,8 @@ internal interface IReplicaPlacer
     /// </summary>
     Task AwaitHoldersAsync(Durability? durability, int? factor, CancellationToken ct);
 
-    /// <summary>Places the partitions of a new topic.</summary>
-    List<ReplicaSet> PlaceTopic(int partitions, ReplicaRequest request);
+    /// <summary>Returns a function for one caller, which counts the topics that it has placed before.</summary>
+    PlaceTopic BeginPlacing();
 
     /// <summary>Places further partitions. They get the factor of the topic's first one.</summary>
     List<ReplicaSet> PlaceAdded(TopicId topic, int added, IReadOnlyList<IReadOnlyList<int>>? lists);

@@ -13,7 +13,7 @@ namespace StreamHouse.Broker.Topics;
 /// Creates, changes and deletes topics: first in the metadata, then in this process. Changes run one at a time, so that the process never differs
 /// from the metadata for longer than one change takes. A change that has started always completes, even if the caller stops waiting.
 /// </summary>
-internal sealed class TopicAdmin(
+internal sealed partial class TopicAdmin(
     IMetadataStore metadata, TopicCatalog catalog, LedPartitions partitions, TopicOptions options, SettingsKeeper settings, Leadership leadership,
     ClusterFollower? cluster, IRandomSource random, TimeProvider clock, BrokerMetrics metrics, BackgroundLoops loops, TopicGate gate,
     Func<IReadOnlyList<Lease>, CancellationToken, Task> checkTaken) : ITopicAdmin, IDisposable
@@ -25,8 +25,8 @@ internal sealed class TopicAdmin(
     private Task _catchingUp = Task.CompletedTask;
     private bool _isUnsure;
 
-    /// <summary>Waits until a new topic's partitions have leaders. Null for a unified server, which leads them at once.</summary>
-    public Func<TopicDescription, Task>? AwaitLeaders { get; init; }
+    /// <summary>Waits until the partitions of new topics have leaders. Null for a unified server, which leads them at once.</summary>
+    public Func<IReadOnlyList<TopicDescription>, Task>? AwaitLeaders { get; init; }
 
     /// <summary>Makes the API servers read a change. Null for a unified server.</summary>
     public Func<Task>? Announce { get; init; }
@@ -70,19 +70,14 @@ internal sealed class TopicAdmin(
             throw new BrokerException(
                 BrokerErrorCode.TopicAlreadyExists, $"The name '{name}' is reserved for internal data, which this server keeps in its metadata.");
         }
-        if (name.AsSpan().ContainsAny('.', '_') && catalog.All.FirstOrDefault(t => TopicName.Collide(name, t.Name)) is { } similar)
-        {
-            throw new BrokerException(
-                BrokerErrorCode.InvalidTopic,
-                $"Topic '{name}' collides with topic '{similar.Name}': names must differ in more than '.' and '_'.");
-        }
+        ThrowIfSimilar(name, catalog.All);
     }
 
     /// <summary>Checks a branch like a new topic, and places its replicas.</summary>
     public List<ReplicaSet>? PlanBranch(TopicDescription topic, TopicDescription? replaced, int? factor)
     {
         CheckNew(topic.Name, topic.Partitions, topic.Durability, topic.Config, replaced);
-        return DurabilityRules.Of(topic.Durability).IsReplicated ? Replicas!.PlaceTopic(topic.Partitions, new ReplicaRequest(factor)) : null;
+        return DurabilityRules.Of(topic.Durability).IsReplicated ? Replicas!.BeginPlacing()(topic.Partitions, new ReplicaRequest(factor)) : null;
     }
 
     /// <summary>Serves a branch whose rows are stored.</summary>
@@ -146,26 +141,6 @@ internal sealed class TopicAdmin(
             : topic;
     }
 
-    public async Task<TopicDescription> CreateAsync(
-        string name, int? partitionCount, Durability? durability, TopicConfig config, CancellationToken ct) =>
-        (await CreateAsync(name, partitionCount, durability, config, replicas: default, dryRun: false, ct)).Topic;
-
-    public async Task<CreatedTopic> CreateAsync(
-        string name, int? partitionCount, Durability? durability, TopicConfig config, ReplicaRequest replicas, bool dryRun, CancellationToken ct)
-    {
-        await (Replicas?.AwaitHoldersAsync(durability, replicas.Factor, ct) ?? Task.CompletedTask);
-        List<ReplicaSet>? placed = null;
-        TopicDescription created = dryRun ? Plan() : await AnswerAsync(LedAsync(ChangeAsync(() => StoreAsync(Plan(), placed))), ct);
-        return new CreatedTopic(created, placed?[0].Wanted.Count);
-
-        TopicDescription Plan()
-        {
-            TopicDescription topic = CheckNew(name, partitionCount ?? replicas.Lists?.Count, durability, config);
-            placed = DurabilityRules.Of(topic.Durability).IsReplicated ? Replicas!.PlaceTopic(topic.Partitions, replicas) : null;
-            return topic;
-        }
-    }
-
     public Task DeleteAsync(TopicId topic, CancellationToken ct)
     {
         return AroundDeletion is { } around && catalog.Find(topic) is { } present
@@ -210,17 +185,17 @@ internal sealed class TopicAdmin(
         _stop.Dispose();
     }
 
-    private TopicConfig Claim(TopicConfig config) => cluster?.Scope.Claim(config) ?? config;
-
-    private async Task<TopicDescription> StoreAsync(TopicDescription planned, List<ReplicaSet>? placed)
+    private static void ThrowIfSimilar(string name, IEnumerable<TopicDescription> others)
     {
-        TopicDescription topic = planned with { Id = new TopicId(random.NextGuid()), CreatedAt = clock.GetUtcNow() };
-        await (placed is null
-            ? metadata.CreateTopicAsync(topic, CancellationToken.None)
-            : metadata.CreateQuorumTopicAsync(topic, placed, CancellationToken.None));
-        await _sync.OpenAsync(topic);
-        return topic;
+        if (name.AsSpan().ContainsAny('.', '_') && others.FirstOrDefault(t => TopicName.Collide(name, t.Name)) is { } similar)
+        {
+            throw new BrokerException(
+                BrokerErrorCode.InvalidTopic,
+                $"Topic '{name}' collides with topic '{similar.Name}': names must differ in more than '.' and '_'.");
+        }
     }
+
+    private TopicConfig Claim(TopicConfig config) => cluster?.Scope.Claim(config) ?? config;
 
     private async Task<bool> RemoveAsync(TopicDescription present, Func<Task> delete)
     {
@@ -291,7 +266,7 @@ internal sealed class TopicAdmin(
     private async Task<TopicDescription> LedAsync(Task<TopicDescription> change)
     {
         TopicDescription topic = await change;
-        await (AwaitLeaders?.Invoke(topic) ?? Task.CompletedTask);
+        await (AwaitLeaders?.Invoke([topic]) ?? Task.CompletedTask);
         return topic;
     }
 
@@ -375,7 +350,7 @@ internal sealed class TopicAdmin(
 
     private TopicDescription RequireUnsplit(TopicId id) => Require(id) is { Splits: null } topic ? topic : throw SplitRules.RefuseGrowth();
 
-    private void ThrowIfTooMany(int partitionsOfTopic, int added)
+    private void ThrowIfTooMany(int partitionsOfTopic, int added, int planned = 0)
     {
         if (partitionsOfTopic < 1 || partitionsOfTopic > options.PartitionsPerTopicMax)
         {
@@ -383,7 +358,7 @@ internal sealed class TopicAdmin(
                 BrokerErrorCode.InvalidPartitions,
                 $"A topic can have 1 to {options.PartitionsPerTopicMax} partitions, not {partitionsOfTopic}.");
         }
-        int present = catalog.PartitionCount;
+        int present = catalog.PartitionCount + planned;
         if (present + (long)added > options.PartitionsMax)
         {
             throw new BrokerException(

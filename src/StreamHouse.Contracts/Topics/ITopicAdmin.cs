@@ -48,6 +48,17 @@ public interface ITopicAdmin
         string name, int? partitions, Durability? durability, TopicConfig config, ReplicaRequest replicas, bool dryRun, CancellationToken ct) =>
         new(dryRun ? CheckNew(name, partitions, durability, config) : await CreateAsync(name, partitions, durability, config, ct), Factor: null);
 
+    /// <summary>Creates topics together, or only checks them. Each succeeds or fails alone, and its checks count the earlier ones.</summary>
+    /// <returns>A task for each topic, in their order.</returns>
+    IReadOnlyList<Task<CreatedTopic>> CreateAll(IReadOnlyList<NewTopic> topics, bool dryRun, CancellationToken ct) =>
+    [
+        .. topics.Select(async topic =>
+        {
+            topic.Admit?.Invoke(CheckNew(topic.Name, topic.Partitions, topic.Durability, topic.Config));
+            return await CreateAsync(topic.Name, topic.Partitions, topic.Durability, topic.Config, topic.Replicas, dryRun, ct);
+        }),
+    ];
+
     /// <summary>Adds partitions on the given servers, or only checks them. Topics without replicas ignore the lists.</summary>
     /// <param name="lists">See <see cref="ReplicaRequest.Lists"/>.</param>
     /// <exception cref="BrokerException">Also <see cref="BrokerErrorCode.InvalidReplicaAssignment"/>.</exception>

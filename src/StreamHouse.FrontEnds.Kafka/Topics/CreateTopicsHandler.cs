@@ -17,18 +17,32 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaOptions options) 
     // Clients of this version or later know the error for a used-up quota (KIP-599).
     private const short QuotaVersion = 6;
 
+    // Other changes of topics wait during a turn.
+    private const int TopicsPerTurnMax = 1000;
+
     public async ValueTask<CreateTopicsResponse> HandleAsync(CreateTopicsRequest request, KafkaCall call)
     {
         await broker.ReadTopicsAsync();
+        CheckedBroker changes = new(broker, call.Caller) { IsLenient = call.Version < QuotaVersion };
         List<CreateTopicsResponse.Topic> answers = [];
-        foreach (IGrouping<string, CreateTopicsRequest.Topic> asked in request.Topics.GroupBy(t => t.Name))
+        Dictionary<short, int> factors = [];
+        foreach (IGrouping<string, CreateTopicsRequest.Topic>[] turn in request.Topics.GroupBy(t => t.Name).Chunk(TopicsPerTurnMax))
         {
-            CreateTopicsResponse.Topic answer = new() { Name = asked.Key };
-            PartFailure failure = await PartFailure.OfAsync(() => asked.Count() == 1
-                ? CreateAsync(asked.First(), request.ValidateOnly, answer, call)
-                : throw new BrokerException(BrokerErrorCode.InvalidRequest, $"The request names the topic '{asked.Key}' {asked.Count()} times."));
-            (answer.ErrorCode, answer.ErrorMessage) = (failure.Code, failure.Message);
-            answers.Add(answer);
+            List<Prepared> prepared = [];
+            foreach (IGrouping<string, CreateTopicsRequest.Topic> asked in turn)
+            {
+                CreateTopicsResponse.Topic answer = new() { Name = asked.Key };
+                (answer.ErrorCode, answer.ErrorMessage) = await PartFailure.OfAsync(async () => prepared.Add(asked.Count() == 1
+                    ? await PrepareAsync(asked.First(), answer, factors, changes, call)
+                    : throw new BrokerException(BrokerErrorCode.InvalidRequest, $"The request names the topic '{asked.Key}' {asked.Count()} times.")));
+                answers.Add(answer);
+            }
+            IReadOnlyList<Task<CreatedTopic>> created = changes.CreateTopics(prepared.Select(p => p.Topic), request.ValidateOnly, CancellationToken.None);
+            foreach ((Prepared topic, Task<CreatedTopic> creation) in prepared.Zip(created))
+            {
+                (topic.Answer.ErrorCode, topic.Answer.ErrorMessage) =
+                    await PartFailure.OfAsync(() => FinishAsync(topic, creation, request.ValidateOnly, changes, call));
+            }
         }
         return new CreateTopicsResponse { Topics = [.. answers] };
     }
@@ -38,10 +52,10 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaOptions options) 
         Topics = [.. request.Topics.Select(t => new CreateTopicsResponse.Topic { Name = t.Name, ErrorCode = error, ErrorMessage = message })],
     };
 
-    private async Task CreateAsync(CreateTopicsRequest.Topic asked, bool validateOnly, CreateTopicsResponse.Topic answer, KafkaCall call)
+    private async Task<Prepared> PrepareAsync(
+        CreateTopicsRequest.Topic asked, CreateTopicsResponse.Topic answer, Dictionary<short, int> factors, CheckedBroker changes, KafkaCall call)
     {
         call.Caller.Demand(RightTo.CreateTopic, asked.Name);
-        CheckedBroker changes = new(broker, call.Caller) { IsLenient = call.Version < QuotaVersion };
 
         // Kafka's order: the name, an existing topic, the settings, the partitions. Many programs create their topics at each start.
         TopicName.ThrowIfInvalid(asked.Name);
@@ -54,9 +68,14 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaOptions options) 
         bool isQuorum = (durability ?? broker.TopicAdmin.DurabilityDefault) == Durability.Quorum;
         IReadOnlyList<string>? agents = isQuorum || lists is null ? null : ReplicaAssignments.FindAgents(broker, lists, options.NodeId);
         int? factor = !isQuorum || asked.ReplicationFactor == -1 ? null
-            : durability is null ? await CapFactorAsync(changes, asked, partitions, config) : asked.ReplicationFactor;
-        (TopicDescription topic, factor) = await changes.CreateTopicAsync(
-            asked.Name, partitions, durability, config, new ReplicaRequest(factor, isQuorum ? lists : null), validateOnly, CancellationToken.None);
+            : durability is null ? await CapFactorAsync(changes, asked, partitions, config, factors) : asked.ReplicationFactor;
+        return new(new(asked.Name, partitions, durability, config, new ReplicaRequest(factor, isQuorum ? lists : null)), agents, answer);
+    }
+
+    private async Task FinishAsync(Prepared prepared, Task<CreatedTopic> creation, bool validateOnly, CheckedBroker changes, KafkaCall call)
+    {
+        (_, IReadOnlyList<string>? agents, CreateTopicsResponse.Topic answer) = prepared;
+        (TopicDescription topic, int? factor) = await creation;
         if (!validateOnly)
         {
             await ReplicaAssignments.MoveAsync(changes, topic, 0, agents);
@@ -77,18 +96,23 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaOptions options) 
     }
 
     // Topics of the default durability have always accepted any factor, and many programs ask for three. They get the most that the cluster can give.
-    private static async Task<int> CapFactorAsync(CheckedBroker changes, CreateTopicsRequest.Topic asked, int? partitions, TopicConfig config)
+    private static async Task<int> CapFactorAsync(
+        CheckedBroker changes, CreateTopicsRequest.Topic asked, int? partitions, TopicConfig config, Dictionary<short, int> known)
     {
+        if (known.TryGetValue(asked.ReplicationFactor, out int capped))
+        {
+            return capped;
+        }
         for (int factor = Math.Min((int)asked.ReplicationFactor, PartitionReplicas.FactorMax); factor > 1; factor--)
         {
             PartFailure trial = await PartFailure.OfAsync(() => changes.CreateTopicAsync(
                 asked.Name, partitions, durability: null, config, new ReplicaRequest(factor), dryRun: true, CancellationToken.None));
             if (trial.Code != KafkaErrorCode.InvalidReplicationFactor)
             {
-                return factor;
+                return trial.Code == KafkaErrorCode.None ? known[asked.ReplicationFactor] = factor : factor;
             }
         }
-        return 1;
+        return known[asked.ReplicationFactor] = 1;
     }
 
     // Returns null for the server's default.
@@ -119,4 +143,6 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaOptions options) 
         lists = Array.ConvertAll(ordered, a => a.BrokerIds);
         return ordered.Length;
     }
+
+    private sealed record Prepared(NewTopic Topic, IReadOnlyList<string>? Agents, CreateTopicsResponse.Topic Answer);
 }

@@ -54,19 +54,39 @@ internal sealed class CheckedBroker(IBroker broker, Caller caller)
     }
 
     public Task<CreatedTopic> CreateTopicAsync(
-        string name, int? partitions, Durability? durability, TopicConfig config, ReplicaRequest replicas, bool dryRun, CancellationToken ct)
-    {
-        caller.Demand(RightTo.CreateTopic, name);
-        string size = $"partitions={partitions?.ToString(CultureInfo.InvariantCulture) ?? "default"}";
-        bool hasFactor = replicas.Factor is not null && (durability ?? broker.TopicAdmin.DurabilityDefault) == Durability.Quorum;
-        string details = List([hasFactor ? $"{size}, replicas={replicas.Factor}" : size, .. Assignments(config.Overrides!)]);
-        return dryRun ? RunAsync(onlyChecks: true) : caller.AuditAsync(caller.Describe(AuditAction.CreateTopic, name, details), async () =>
-        {
-            Spend((await RunAsync(onlyChecks: true)).Topic.Partitions);
-            return await RunAsync(onlyChecks: false);
-        });
+        string name, int? partitions, Durability? durability, TopicConfig config, ReplicaRequest replicas, bool dryRun, CancellationToken ct) =>
+        CreateTopics([new(name, partitions, durability, config, replicas)], dryRun, ct)[0];
 
-        Task<CreatedTopic> RunAsync(bool onlyChecks) => broker.TopicAdmin.CreateAsync(name, partitions, durability, config, replicas, onlyChecks, ct);
+    /// <inheritdoc cref="ITopicAdmin.CreateAll"/>
+    public IReadOnlyList<Task<CreatedTopic>> CreateTopics(IEnumerable<NewTopic> topics, bool dryRun, CancellationToken ct)
+    {
+        List<NewTopic> allowed = [];
+        TaskCompletionSource<IReadOnlyList<Task<CreatedTopic>>> started = new();
+        List<Task<CreatedTopic>> results = [.. topics.Select(CheckAsync)];
+        started.SetResult(allowed.Count == 0 ? [] : broker.TopicAdmin.CreateAll(allowed, dryRun, ct));
+        return results;
+
+        async Task<CreatedTopic> CheckAsync(NewTopic topic)
+        {
+            caller.Demand(RightTo.CreateTopic, topic.Name);
+            return await (dryRun ? JoinAsync(topic) : caller.AuditAsync(
+                caller.Describe(AuditAction.CreateTopic, topic.Name, DetailsOf(topic)),
+                () => JoinAsync(topic with { Admit = planned => Spend(planned.Partitions) })));
+        }
+
+        async Task<CreatedTopic> JoinAsync(NewTopic topic)
+        {
+            int place = allowed.Count;
+            allowed.Add(topic);
+            return await (await started.Task)[place];
+        }
+    }
+
+    private string DetailsOf(NewTopic topic)
+    {
+        string size = $"partitions={topic.Partitions?.ToString(CultureInfo.InvariantCulture) ?? "default"}";
+        bool hasFactor = topic.Replicas.Factor is not null && (topic.Durability ?? broker.TopicAdmin.DurabilityDefault) == Durability.Quorum;
+        return List([hasFactor ? $"{size}, replicas={topic.Replicas.Factor}" : size, .. Assignments(topic.Config.Overrides!)]);
     }
 
     public Task DeleteTopicAsync(TopicDescription topic, CancellationToken ct)

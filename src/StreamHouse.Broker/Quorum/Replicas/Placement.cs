@@ -24,11 +24,20 @@ internal sealed class Placement
         }
         foreach (ReplicaSet replicas in view.Leases.Select(l => l.Replicas).OfType<ReplicaSet>())
         {
-            List<int> counted = [];
-            replicas.WantedHolders().ForEach(holder => Add(counted, holder));
-            _sites.GetValueOrDefault(replicas.Preferred)?.Leads += 1;
+            Count(replicas);
         }
     }
+
+    /// <summary>Counts a partition that this instance has not placed.</summary>
+    public void Count(ReplicaSet replicas)
+    {
+        List<int> counted = [];
+        replicas.WantedHolders().ForEach(holder => Add(counted, holder));
+        _sites.GetValueOrDefault(replicas.Preferred)?.Leads += 1;
+    }
+
+    /// <summary>Spreads the next partitions among themselves first.</summary>
+    public void BeginTopic() => _active.ForEach(static site => (site.Leads, site.NewLeads) = (site.Leads + site.NewLeads, 0));
 
     public int LoadOf(int holder) => _sites.GetValueOrDefault(holder)?.Load ?? 0;
 

@@ -72,12 +72,20 @@ internal sealed class ReplicaRules(
     }
 
     /// <inheritdoc/>
-    public List<ReplicaSet> PlaceTopic(int partitions, ReplicaRequest request)
+    public PlaceTopic BeginPlacing()
     {
         ClusterView view = RequireHolders();
-        return request.Lists is { } lists
-            ? Pin(view, partitions, lists, factor: null)
-            : Place(view, partitions, request.Factor is { } factor ? CheckFactor(view, factor) : null);
+        Placement placement = new(view);
+        return (partitions, request) =>
+        {
+            if (request.Lists is null)
+            {
+                return Place(view, partitions, request.Factor is { } factor ? CheckFactor(view, factor) : null, placement);
+            }
+            List<ReplicaSet> pinned = Pin(view, partitions, request.Lists, factor: null);
+            pinned.ForEach(placement.Count);
+            return pinned;
+        };
     }
 
     /// <inheritdoc/>
@@ -126,9 +134,10 @@ internal sealed class ReplicaRules(
         return replicas;
     }
 
-    private List<ReplicaSet> Place(ClusterView view, int partitions, int? factor)
+    private List<ReplicaSet> Place(ClusterView view, int partitions, int? factor, Placement? placement = null)
     {
-        Placement placement = new(view);
+        placement ??= new(view);
+        placement.BeginTopic();
         int count = factor ?? DefaultFactor(view);
         return [.. Enumerable.Range(0, partitions).Select(_ => Found(placement.Place(count)) with { HasDefaultFactor = factor is null })];
     }

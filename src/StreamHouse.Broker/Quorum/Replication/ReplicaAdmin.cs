@@ -17,14 +17,15 @@ internal sealed class ReplicaAdmin(
     TimeProvider clock, ILogger logger, FailureLatch latch) : IReplicaAdmin
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan OpeningTime = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan LeaderWait = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan FoundingWait = TimeSpan.FromSeconds(5);
 
-    /// <summary>Tells the founders of a topic's new groups, and waits a while until all its partitions take appends.</summary>
-    public async Task AwaitFoundingAsync(TopicDescription topic)
+    /// <summary>Tells the founders of new groups, and waits a while until all their partitions take appends.</summary>
+    public async Task AwaitFoundingAsync(TopicPartition[] partitions)
     {
         await announce();
-        await AwaitOpenAsync(PartitionsOf(topic), needsFirst: false, FoundingWait, CancellationToken.None);
+        await AwaitOpenAsync(partitions, needsFirst: false, FoundingWait, CancellationToken.None);
     }
 
     public async Task<IReadOnlyDictionary<TopicPartition, PartitionReplicas>> DescribeAsync(
@@ -125,7 +126,7 @@ internal sealed class ReplicaAdmin(
         return plan.Report;
     });
 
-    private static TopicPartition[] PartitionsOf(TopicDescription topic) =>
+    public static TopicPartition[] PartitionsOf(TopicDescription topic) =>
         [.. Enumerable.Range(0, topic.Partitions).Select(p => new TopicPartition(topic.Id, p))];
 
     private static PartitionReplicas WithLags(PartitionReplicas partition, ReplicaLag[]? lags) => partition with
@@ -229,10 +230,21 @@ internal sealed class ReplicaAdmin(
     // A leader has its lease a moment before its writer opens. It reports lags only after that.
     private async Task AwaitOpenAsync(TopicPartition[] partitions, bool needsFirst, TimeSpan limit, CancellationToken ct)
     {
-        for (long began = clock.GetTimestamp(); partitions.Length > 0 && clock.GetElapsedTime(began) < limit;)
+        AsyncSignal changed = new(clock);
+        cluster.Changed += changed.Set;
+        try
         {
-            await Task.Delay(LookInterval, clock, ct);
-            partitions = [.. (await DescribeAsync(partitions, ct)).Where(p => !IsOpen(p.Value.Replicas)).Select(p => p.Key)];
+            TimeSpan pause = OpeningTime;
+            for (long began = clock.GetTimestamp(); partitions.Length > 0 && clock.GetElapsedTime(began) < limit;)
+            {
+                pause = await changed.WaitAsync(pause) ? OpeningTime : TimeSpan.FromTicks(Math.Min(2 * pause.Ticks, LookInterval.Ticks));
+                ct.ThrowIfCancellationRequested();
+                partitions = [.. (await DescribeAsync(partitions, ct)).Where(p => !IsOpen(p.Value.Replicas)).Select(p => p.Key)];
+            }
+        }
+        finally
+        {
+            cluster.Changed -= changed.Set;
         }
 
         bool IsOpen(IReadOnlyList<ReplicaInfo> replicas) =>
