@@ -31,6 +31,7 @@ internal sealed class MetadataReplica : IAsyncDisposable
     private long _begunTerm;
     private bool _isClosed;
     private volatile Tenure? _tenure;
+    private volatile TaskCompletionSource _beginning = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private MetadataReplica(NodeParts node, RaftHost host, ReplicatedTables tables)
     {
@@ -129,15 +130,23 @@ internal sealed class MetadataReplica : IAsyncDisposable
         return Group.Leader is { } leader && others.Contains(leader) && 2 * others.Length > raft.Voters.Count ? leader.Value : null;
     }
 
+    /// <summary>Returns <see cref="Tenure"/>. If this node has just won an election, it waits until that begins or another node leads.</summary>
+    public async Task<Tenure?> AwaitTenureAsync(CancellationToken ct)
+    {
+        Task beginning = _beginning.Task;
+        if (Volatile.Read(ref _leadsTerm) is not 0 and long term && term != Volatile.Read(ref _begunTerm))
+        {
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, _tasks.Stopping);
+            await beginning.EndsAsync(either.Token);
+        }
+        return Tenure;
+    }
+
     /// <summary>Commits a recording that an absent node lacks, if this node leads. It waits for a tenure that is beginning.</summary>
     /// <remarks>Quorum partitions go on without that node, and write no metadata. If it later forms a majority with a copy, both must lack a recording.</remarks>
     public async Task MarkAbsenceAsync(CancellationToken ct)
     {
-        while (Tenure is null && Volatile.Read(ref _leadsTerm) is not 0 and long term && term != Volatile.Read(ref _begunTerm))
-        {
-            await _tasks.DelayAsync(TimeSpan.FromMilliseconds(10), _tasks.Stopping);
-        }
-        if (Tenure is { } tenure)
+        if (await AwaitTenureAsync(_tasks.Stopping) is { } tenure)
         {
             await tenure.Sql.WriteAsync(session => session.Execute("UPDATE raft_cluster SET leaderships = leaderships"), ct);
         }
@@ -215,8 +224,25 @@ internal sealed class MetadataReplica : IAsyncDisposable
     {
         Volatile.Write(ref _leadsTerm, leader?.Value == _book.Id ? term : 0);
         _changed.Set();
+        if (leader?.Value != _book.Id)
+        {
+            EndBeginning();
+        }
+        if (leader is { } known && _book.Roster?.Find(known.Value) is { } winner)
+        {
+            _ = _tasks.Run("news of the leader", _ => AnnounceAsync(winner, term));
+        }
         _node.Finder.Doubt();
     }
+
+    // The news cancels the calls to the former leader, whose callers must not continue on Raft's thread.
+    private async Task AnnounceAsync(RosterEntry winner, long term)
+    {
+        await Task.Yield();
+        _node.Finder.Follow(new(_book.AddressOf(winner), winner.Id), winner.Name, term);
+    }
+
+    private void EndBeginning() => Interlocked.Exchange(ref _beginning, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
 
     // A term has one tenure, because only that one knows which batches are late.
     private async Task<TimeSpan> FollowLeadershipAsync(CancellationToken ct)
@@ -232,7 +258,8 @@ internal sealed class MetadataReplica : IAsyncDisposable
         {
             _leading = _tasks.CreateInner();
             _tenure = await Tenure.BeginAsync(term, new(Group, Tables, _book, _node.Greeter, _node.Copies), _leading);
-            _begunTerm = term;
+            Volatile.Write(ref _begunTerm, term);
+            EndBeginning();
             _node.Finder.Hear(_book.Describe() with { LeadsTerm = term }, _book.Options.Address);
         }
         return Timeout.InfiniteTimeSpan;

@@ -21,6 +21,9 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
 
     private static readonly TimeSpan FarewellMax = TimeSpan.FromSeconds(1);
 
+    /// <summary>The winner of an election holds a call this long for its tenure.</summary>
+    private static readonly TimeSpan HoldMax = TimeSpan.FromSeconds(1);
+
     private readonly TaskCompletionSource<Exception> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly NodeParts _parts;
     private readonly NodeStart _start;
@@ -196,6 +199,16 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
         return Replies.Of(isWitness && _book.Record.Stage == FolderStage.Ready ? card with { Kept = _book.Kept.Copy() } : card);
     }
 
+    private async Task<PooledBytes> AnswerAsLeaderAsync(MetadataReplica replica, string call, Envelope request, CancellationToken ct)
+    {
+        if (replica.Tenure is null)
+        {
+            using CancellationTokenSource late = new(HoldMax, _parts.Tasks.Clock);
+            await replica.AwaitTenureAsync(late.Token);
+        }
+        return await (replica.Tenure ?? throw NodeUnavailableException.NotLeader()).AnswerAsync(call, request, ct);
+    }
+
     private Task<PooledBytes> Dispatch(string call, Envelope request, CancellationToken ct)
     {
         if (request.Cluster != _book.Cluster || request.To != _book.Id || _replica is not { } replica || _parts.Tasks.Stopping.IsCancellationRequested)
@@ -203,7 +216,7 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
             throw new NodeUnavailableException($"Node {request.To} of this cluster does not run at this address now.") { HadNoEffect = true };
         }
         return Tenure.Answers(call)
-            ? (replica.Tenure ?? throw NodeUnavailableException.NotLeader()).AnswerAsync(call, request, ct)
+            ? AnswerAsLeaderAsync(replica, call, request, ct)
             : replica.Answer(call, request) ?? _parts.Copies.Answer(call, request, ct)
                 ?? throw new System.Text.Json.JsonException($"It does not know the call '{call}'.");
     }

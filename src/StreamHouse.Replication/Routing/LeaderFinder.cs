@@ -12,7 +12,7 @@ internal sealed record KnownLeader(CallTarget Target, long Term)
     public CancellationTokenSource Replaced { get; } = new();
 }
 
-/// <summary>Finds the leader of the metadata by asking the seated nodes and the seeds. It asks only while it has a reason. Thread-safe.</summary>
+/// <summary>Learns the leader of the metadata from Raft, or asks the seated nodes and the seeds while it has a reason. Thread-safe.</summary>
 internal sealed class LeaderFinder(Greeter greeter, RosterBook book, NodeTasks tasks)
 {
     /// <summary>Calls wait this long for an election. After that they fail quickly, until a leader is found.</summary>
@@ -121,24 +121,33 @@ internal sealed class LeaderFinder(Greeter greeter, RosterBook book, NodeTasks t
     /// <summary>Learns from any card of this cluster.</summary>
     public void Hear(NodeCard card, string address)
     {
+        if (card.Cluster != book.Cluster || card.Id == 0)
+        {
+            return;
+        }
+        lock (_lock)
+        {
+            _heardAt[card.Id] = tasks.Clock.GetTimestamp();
+        }
+        Follow(new(address, card.Id), card.Name, card.LeadsTerm);
+    }
+
+    /// <summary>Sends the calls to the winner of a term, unless a later one is known. A winner holds them until its tenure begins.</summary>
+    public void Follow(CallTarget leader, string name, long term)
+    {
         KnownLeader? replaced = null;
         lock (_lock)
         {
-            if (card.Cluster != book.Cluster || card.Id == 0)
+            if (term == 0 || term < _last?.Term || (term == _last?.Term && _found.Task.IsCompleted))
             {
                 return;
             }
-            _heardAt[card.Id] = tasks.Clock.GetTimestamp();
-            if (card.LeadsTerm == 0 || card.LeadsTerm < _last?.Term || (card.LeadsTerm == _last?.Term && _found.Task.IsCompleted))
+            if (term != _last?.Term)
             {
-                return;
+                tasks.Logger.LeaderFound(name, term);
+                (replaced, _last) = (_last, new(leader, term));
             }
-            if (card.LeadsTerm != _last?.Term)
-            {
-                tasks.Logger.LeaderFound(card.Name, card.LeadsTerm);
-                (replaced, _last) = (_last, new(new(address, card.Id), card.LeadsTerm));
-            }
-            _last = _last with { Target = new(address, card.Id) };
+            _last = _last with { Target = leader };
             _found = _found.Task.IsCompleted ? NewWait() : _found;
             _found.SetResult(_last);
             _hasWarned = false;

@@ -34,17 +34,20 @@ internal sealed class ReplicaDriver(LocalReplica replica, ReplicaKey me, QuorumS
 
     public async Task RunAsync()
     {
+        bool hasFailed = false;
         while (!replica.IsStopped)
         {
             TimeSpan delay;
             try
             {
-                delay = await StepAsync();
+                (delay, hasFailed) = (await StepAsync(), false);
             }
             catch (Exception e) when (e is IOException or BrokerException or OperationCanceledException)
             {
                 Log.StepFailed(services.Logger, replica.Label.Partition, e.Message);
-                delay = RetryDelay;
+
+                // The leader of the metadata may have died too. The next call waits for its successor.
+                (delay, hasFailed) = (hasFailed ? RetryDelay : TimeSpan.Zero, true);
             }
             if (delay != TimeSpan.Zero && !replica.IsStopped)
             {
