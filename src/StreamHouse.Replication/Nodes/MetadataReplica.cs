@@ -74,7 +74,8 @@ internal sealed class MetadataReplica : IAsyncDisposable
             replica = new(node, await RaftHost.StartAsync(OptionsOf(node), folder.OpenLog(), node.Ports.Raft!, ct), tables);
             book.Change(record => record.HasLog ? record : record with { HasLog = true });
             replica.AddGroup();
-            await replica.RefuseShortenedLogAsync(others);
+            Invariant.Check(replica._peers.Count == 0, "A log is checked before it can vote.");
+            await ShortenedLogs.RefuseAsync(node, await replica.GetStatusAsync(), others, ct);
             replica.Start();
             return replica;
         }
@@ -193,17 +194,6 @@ internal sealed class MetadataReplica : IAsyncDisposable
     {
         MetadataMachine machine = new(Tables, _images, new ImageFetcher(Tables, _node.Calls, _book.Id, _tasks), OnLeadershipChanged);
         Group = _host.AddGroup(MetadataMachine.Group, [], machine);
-    }
-
-    // A copy from the folder's last run has all its starts. Its vote could elect a stale node before the leader can tell it what it lacks.
-    private async Task RefuseShortenedLogAsync(NodeCard[] others)
-    {
-        Invariant.Check(_peers.Count == 0, "A log is checked before it can vote.");
-        long lastIndex = (await GetStatusAsync()).LastIndex;
-        if (Array.Find(others, other => other.Kept?.GetValueOrDefault(_book.Id) > lastIndex) is { } witness)
-        {
-            throw _book.Condemn(Verdicts.Shortened(_book.Id, lastIndex, witness));
-        }
     }
 
     private void Start()

@@ -184,6 +184,7 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
         _book.Hear(other);
         bool isWitness = other.Id == 0 && _book is { HasEntered: true, Id: not 0 };
         NodeCard card = _book.Describe() with { Past = isWitness ? _book.Record.Past : null };
+        AppliedEntry? applied = null;
         if (_replica is { } replica && !Failed.IsCompleted)
         {
             if (other.IsFarewell && other.Cluster == _book.Cluster)
@@ -193,10 +194,11 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
             GroupStatus raft = await replica.GetStatusAsync();
             card = card with { LeadsTerm = replica.Tenure?.Term ?? 0, LastTerm = raft.LastTerm, LastIndex = raft.LastIndex };
             _book.Kept.Learn(_book.Id, raft);
+            applied = raft.IsJoint ? null : new(raft.AppliedIndex, [.. raft.Voters.Select(voter => voter.Value)]);
         }
 
         // A node that has heard of a recovery names the new generation, but knows only the logs of the old one.
-        return Replies.Of(isWitness && _book.Record.Stage == FolderStage.Ready ? card with { Kept = _book.Kept.Copy() } : card);
+        return Replies.Of(isWitness && _book.Record.Stage == FolderStage.Ready ? card with { Kept = _book.Kept.Copy(), Applied = applied } : card);
     }
 
     private async Task<PooledBytes> AnswerAsLeaderAsync(MetadataReplica replica, string call, Envelope request, CancellationToken ct)

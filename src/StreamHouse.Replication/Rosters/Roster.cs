@@ -72,6 +72,9 @@ internal readonly record struct ClusterStamp(Guid Id, int Generation, int Recove
     public bool IsKnown => Id != Guid.Empty;
 }
 
+/// <summary>The last entry that a node has applied. Each majority of these voters has a node with it.</summary>
+internal sealed record AppliedEntry(long Index, IReadOnlyList<int> Voters);
+
 /// <summary>What a process says about itself to another.</summary>
 /// <param name="Name">Its agent id.</param>
 /// <param name="Run">The random id of the process.</param>
@@ -91,6 +94,9 @@ internal sealed record NodeCard(string Name, Guid Run)
 
     /// <summary>See <see cref="KeptEntries"/>. Null whenever <see cref="Past"/> is, from an outdated node, and from an older program.</summary>
     public IReadOnlyDictionary<int, long>? Kept { get; init; }
+
+    /// <summary>Null whenever <see cref="Kept"/> is, and while several voters change.</summary>
+    public AppliedEntry? Applied { get; init; }
 
     /// <summary>Its node id, if it stops because the others lack a part of its history. Otherwise 0.</summary>
     public int ContradictedId { get; init; }

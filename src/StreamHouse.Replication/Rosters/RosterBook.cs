@@ -251,6 +251,10 @@ internal static class Verdicts
         $"This folder is a copy or an old backup of node {id}: its log ends at entry {lastIndex}, "
         + $"but node '{witness.Name}' knows that it has synced entry {witness.Kept![id]}.";
 
+    public static string LackedByMajority(int id, long lastIndex, long committed) =>
+        $"This folder is probably a copy or an old backup of node {id}: its log ends at entry {lastIndex}. "
+        + $"Entry {committed} is committed, but with this folder a majority of the voters would lack it.";
+
     public static string Twin(RosterEntry node) =>
         $"This folder is a copy of node {node.Id} ('{node.Name}'), which is running at {node.Address}. Two folders must never share an id.";
 }

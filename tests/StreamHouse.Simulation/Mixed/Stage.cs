@@ -107,7 +107,21 @@ internal sealed class Stage : IDisposable
             List<TopicPartition> lacking = await ListWithoutOffsetAsync(site, group);
             if (lacking.Count > 0)
             {
-                await site.AskAsync(broker => CommitAsync(broker, group, null, [.. lacking.Select(p => new OffsetCommit(p, 0))]), group);
+                await site.UntilAsync(() => TryResetAsync(group, lacking));
+            }
+        }
+
+        // A join whose response was lost leaves a member until its session ends. Only an empty group takes a reset.
+        async Task<string?> TryResetAsync(string group, List<TopicPartition> partitions)
+        {
+            try
+            {
+                await site.AskAsync(broker => CommitAsync(broker, group, null, [.. partitions.Select(p => new OffsetCommit(p, 0))]), group);
+                return null;
+            }
+            catch (BrokerException e) when (e.Code == BrokerErrorCode.UnknownMember)
+            {
+                return $"The stopped group {group} still has a member.";
             }
         }
     }

@@ -16,6 +16,7 @@ internal sealed class NodesFromCopies : Scenario
         await RestartCopyAsync(run);
         await ShortenAsync(run, isLeader: true);
         await ShortenAsync(run, isLeader: false);
+        await ShortenUnseenAsync(run);
         await OutvoteAsync(run, hasRestarted: false);
         await OutvoteAsync(run, hasRestarted: true);
         await OutvoteAsync(run, hasRestarted: false, isPlanned: true);
@@ -54,6 +55,25 @@ internal sealed class NodesFromCopies : Scenario
         stale.Start();
         copied.Start();
         await RequireRefusalAsync(run, copied, "knows that it has synced");
+        await run.UntilAsync(() => stale.Serves && whole.Serves && cluster.Leader is not null, "a majority of the two others");
+        Array.ForEach(machines, m => m.Kill());
+    }
+
+    // The leader returns from its copy before it has told anybody what it has synced.
+    private static async Task ShortenUnseenAsync(SimRun run)
+    {
+        using SimCluster cluster = await StartAsync(run);
+        SimMachine[] machines = [.. cluster.Machines.OrderBy(m => m != cluster.Leader)];
+        (SimMachine copied, SimMachine stale, SimMachine whole) = (machines[0], machines[1], machines[2]);
+        Action restore = Snapshot(copied);
+        cluster.Wires.Isolate(stale, TimeSpan.FromMinutes(1));
+        copied.Process.Start(() => copied.Node!.Metadata.Store.NumberAgentAsync("new", CancellationToken.None));
+        await run.Kernel.DelayAsync(TimeSpan.FromMilliseconds(40));
+        restore();
+        cluster.Wires.Heal();
+        cluster.Wires.Cut(whole, stale, TimeSpan.FromSeconds(2));
+        copied.Start();
+        await RequireRefusalAsync(run, copied, "a copy or an old backup");
         await run.UntilAsync(() => stale.Serves && whole.Serves && cluster.Leader is not null, "a majority of the two others");
         Array.ForEach(machines, m => m.Kill());
     }
