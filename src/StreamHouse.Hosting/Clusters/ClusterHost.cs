@@ -56,6 +56,12 @@ internal sealed partial class ClusterHost(Surroundings host, ClusterSecret secre
                 await AwaitClusterAsync(node, Stopwatch.GetElapsedTime(began), ct);
                 undo.Add(node.DisposeAsync);
                 folder?.RemoveSingleServer();
+
+                // A server inside another program leaves the processor to that program.
+                if (folder is not null && host.EndProcess is not null && !node.LeadsMetadata)
+                {
+                    _ = Task.Run(() => Rehearsal.TryRunAsync(host.Log), CancellationToken.None);
+                }
                 return node;
             }
             catch (Exception e)

@@ -21,6 +21,7 @@ internal sealed class SqliteMetadataFile : IMetadataFile
     private readonly SemaphoreSlim _places;
     private readonly ConcurrentStack<SqlSession> _readers = [];
     private readonly TaskCompletionSource<Exception> _damaged = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Func<SqlSession>? _openInMemory;
     private readonly bool _seals;
     private bool _isClosed;
 
@@ -31,6 +32,13 @@ internal sealed class SqliteMetadataFile : IMetadataFile
         Writer = SealedFile.OpenWriter(options, clock, NoteDamage);
         _seals = SealedFile.HasTrailers(Writer.Connection);
         Writer.ExecuteOnce("PRAGMA synchronous = NORMAL");
+    }
+
+    /// <summary>Uses a database in memory. It takes no images.</summary>
+    public SqliteMetadataFile(Func<SqlSession> open, TimeProvider clock)
+    {
+        (_options, _clock, _openInMemory, Writer) = (new() { Path = "" }, clock, open, open());
+        _places = new(_options.Readers);
     }
 
     public SqlSession Writer { get; }
@@ -72,7 +80,7 @@ internal sealed class SqliteMetadataFile : IMetadataFile
         {
             reader = _isClosed ? throw new MetadataUnavailableException("The metadata file is closed.")
                 : _readers.TryPop(out SqlSession? idle) ? idle
-                : SqliteConnections.OpenReader(_options, _clock, NoteDamage);
+                : _openInMemory?.Invoke() ?? SqliteConnections.OpenReader(_options, _clock, NoteDamage);
             return new SqlTransactions(reader).Read(work);
         }
         finally

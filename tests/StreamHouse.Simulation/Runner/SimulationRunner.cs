@@ -10,6 +10,8 @@ namespace StreamHouse.Simulation.Runner;
 /// <summary>The command behind <c>simulate.sh</c>. It runs several seeds at a time, each with its own thread and world.</summary>
 internal sealed class SimulationRunner(RunnerOptions options, TextWriter output)
 {
+    private static readonly TimeSpan SlowAfter = TimeSpan.FromMinutes(3);
+
     private readonly Lock _lock = new();
     private readonly long _started = Stopwatch.GetTimestamp();
     private ulong _next = options.First;
@@ -68,6 +70,7 @@ internal sealed class SimulationRunner(RunnerOptions options, TextWriter output)
             foreach (Scenario scenario in options.Scenarios)
             {
                 using StreamWriter? trace = options.TraceFile is { } file ? new StreamWriter(file) : null;
+                using Timer slow = new(_ => ReportSlow(scenario, seed), null, SlowAfter, SlowAfter);
                 SeedResult result = SeedRun.Run(scenario, seed, null, trace, options.Break?.Apply);
                 string? report = result.Failure is null ? null : FailureReport.Write(result, options.Shrink && options.Break is null);
                 lock (_lock)
@@ -75,6 +78,15 @@ internal sealed class SimulationRunner(RunnerOptions options, TextWriter output)
                     Count(result, report);
                 }
             }
+        }
+    }
+
+    // The limits of steps and of virtual time do not end a loop within one step.
+    private void ReportSlow(Scenario scenario, ulong seed)
+    {
+        lock (_lock)
+        {
+            output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"SLOW seed {seed}, scenario {scenario.Name}: it still runs, and may hang"));
         }
     }
 

@@ -12,6 +12,15 @@ internal static class SqliteConnections
 
     public static SqlSession OpenInMemory(TimeProvider clock) => new(ConnectInMemory(), new SqliteDialect(":memory:", clock));
 
+    /// <summary>Opens a database in memory that all sessions with this id share. It ends with the last of them.</summary>
+    public static SqlSession OpenInMemory(Guid id, TimeProvider clock)
+    {
+        SqliteConnection connection = new($"Data Source=file:/{id:N}?vfs=memdb;Pooling=False");
+        connection.Open();
+        SqlSession session = new(connection, new SqliteDialect(":memory:", clock));
+        return Configured(session, () => session.ExecuteOnce("PRAGMA busy_timeout = 5000"));
+    }
+
     /// <summary>Opens a database that moves to a nameless temporary file when it outgrows its cache. Not even a kill leaves that behind.</summary>
     public static SqlSession OpenTemporary(TimeProvider clock)
     {
