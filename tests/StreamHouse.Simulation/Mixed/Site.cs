@@ -237,7 +237,7 @@ internal sealed class Site(SimRegions all, SimRegion region, IReadOnlySet<Featur
     private void Restart(SimNode node, SimMachine? machine)
     {
         Exception? cause = machine?.Failure ?? node.Refusal;
-        if (MayDisagree && cause is NodeRefusedException && cause.Message.Contains("Acknowledged records may exist only", StringComparison.Ordinal))
+        if (MayDisagree && cause is NodeRefusedException && cause.Message.Contains("may exist only in this", StringComparison.Ordinal))
         {
             Alarm = $"{node.Name} ends: {cause.Message}";
             Held.Add(node);

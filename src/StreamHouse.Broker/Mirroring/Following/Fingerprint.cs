@@ -57,6 +57,9 @@ internal sealed record Fingerprint(long Offset, uint Checksum)
         return last.IsEmpty ? null : Find(last, below - 1, decompressedBytesMax);
     }
 
+    /// <summary>Describes the rest of the gap. Null if it ends before the offset.</summary>
+    public Fingerprint? GapFrom(long offset) => offset < EmptyUntil ? this with { Offset = offset - 1, HasRecord = false } : null;
+
     /// <summary>Sets <see cref="EmptyUntil"/> from the batches in which the record was found, up to an offset.</summary>
     public Fingerprint WithGap(ReadOnlySpan<byte> batches, long below)
     {

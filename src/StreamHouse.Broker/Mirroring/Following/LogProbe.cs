@@ -94,6 +94,14 @@ internal sealed class LogProbe(TieredReader tiered, BufferPool buffers, int deco
         foreach ((int i, RemoteOffset start) in outside.Zip(starts).Where(pair => pair.Second is { Problem: null, Offset: >= 0 }))
         {
             found[i] = start.Offset > asked[i].Print.FirstOffset ? Likeness.Removed : Likeness.Shorter;
+
+            // The source may have trimmed the record, but not the gap after it.
+            if (found[i] == Likeness.Removed && asked[i].Print.GapFrom(start.Offset) is { } gap)
+            {
+                found[i] = (await AskAsync(broker, [(asked[i].Target, gap)], ct)).Found[0] is var rest and (Likeness.Other or Likeness.Unanswered)
+                    ? rest
+                    : Likeness.Removed;
+            }
         }
         return (found, problems);
 
@@ -101,21 +109,11 @@ internal sealed class LogProbe(TieredReader tiered, BufferPool buffers, int deco
     }
 
     private async Task<Fingerprint?> FindLastAsync(
-        PartitionStatus log, TopicConfig config, Func<long, Func<ReadOnlyMemory<byte>, Fingerprint?>, Task<Fingerprint?>> lookAt)
+        PartitionStatus log, TopicConfig config, Func<long, Func<ReadOnlyMemory<byte>, long>, Task<long>> lookAt)
     {
-        Fingerprint? last = null;
-
         // Markers and gaps may follow the record. In a compacted log, a gap can be a tombstone that the source still has.
         long gapEnd = config.CleanupPolicy.HasFlag(CleanupPolicy.Compact) ? 0 : log.HighWatermark;
-        for (long from = log.HighWatermark, step = 1; last is null && from > log.LogStartOffset; step *= 4)
-        {
-            from = Math.Max(log.LogStartOffset, log.HighWatermark - step);
-            bool isAtStart = from == log.LogStartOffset;
-            last = await lookAt(
-                from,
-                bytes => Fingerprint.OfLast(bytes.Span, log.HighWatermark, decompressedBytesMax)?.WithGap(bytes.Span, gapEnd)
-                    ?? (isAtStart ? Fingerprint.OfGap(bytes.Span, log.LogStartOffset, gapEnd) : null));
-        }
+        Fingerprint? last = await new LastRecordSearch(log, gapEnd, decompressedBytesMax, lookAt).RunAsync();
         Invariant.Check(last is null || last.Offset < log.HighWatermark, "A fingerprint is of a visible record.", Latch);
         return last;
     }
