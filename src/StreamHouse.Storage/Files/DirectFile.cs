@@ -14,16 +14,12 @@ internal sealed class DirectFile(DurableFiles files, string path) : IDisposable
 {
     private SafeFileHandle? _file = files.TryOpenDirect(path, FileAccess.ReadWrite);
 
-    /// <summary>Reads past the page cache. Never fails: the caller reads the rest in the usual way, which reports errors.</summary>
-    /// <returns>The number of bytes read. 0 if memory or position are not aligned, or if the file system does not support direct reads.</returns>
-    public static unsafe int TryRead(DurableFiles files, string path, long position, Span<byte> destination)
+    /// <summary>Returns how much of a read can bypass the page cache. 0 if memory or position are not aligned.</summary>
+    public static unsafe int CountReadable(long position, Span<byte> destination)
     {
-        int bytes = AlignedMemory.RoundDown(destination.Length);
         fixed (byte* start = destination)
         {
-            bool isAligned = bytes > 0 && ((long)start | position) % AlignedMemory.AlignmentBytes == 0;
-            using SafeFileHandle? file = isAligned ? files.TryOpenDirect(path, FileAccess.Read) : null;
-            return file is null ? 0 : files.TryReadDirect(file, destination[..bytes], position);
+            return ((long)start | position) % AlignedMemory.AlignmentBytes == 0 ? AlignedMemory.RoundDown(destination.Length) : 0;
         }
     }
 

@@ -25,13 +25,13 @@ internal sealed class DiskSpeed(TimeProvider clock)
         }
     }
 
-    /// <summary>Counts a read from the disk.</summary>
-    public void Add(int bytes, TimeSpan duration)
+    /// <summary>Counts a read from the disk, without the time in which its thread waited for a core.</summary>
+    public void Add(int bytes, TimeSpan duration, TimeSpan waited)
     {
         lock (_lock)
         {
             _bytes += bytes;
-            _time += duration;
+            _time += TimeSpan.FromTicks(Math.Max(0, duration.Ticks - Math.Max(0, waited.Ticks)));
             if (_time.TotalSeconds >= 1)
             {
                 _slowAt = _bytes < FastBytes * _time.TotalSeconds ? clock.GetTimestamp() : null;

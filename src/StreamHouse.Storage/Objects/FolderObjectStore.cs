@@ -14,6 +14,7 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
     private readonly string _root;
     private readonly FolderWriter _writer;
     private readonly FolderReader _reader;
+    private readonly OpenFiles _open = new(TimeProvider.System);
     private readonly FolderThreads _reads;
     private readonly FolderThreads _writes;
     private readonly FolderThreads _others;
@@ -34,7 +35,7 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
         }
         _root = Path.GetFullPath(options.Path);
         _writer = new FolderWriter(platform.Files(), _root, AlignedMemory.RoundDown(options.WriteChunkBytes), Turns);
-        _reader = new FolderReader(platform.Files(), _root, Turns, TimeProvider.System);
+        _reader = new FolderReader(platform.Files(), _root, Turns, _open, TimeProvider.System);
         if (prepare)
         {
             FolderErrors.Wrap("prepare", _root, _writer.Prepare);
@@ -99,10 +100,14 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
             () => FolderErrors.Wrap("delete", key, () =>
             {
                 _writer.Delete(key);
+                _open.CloseAll();
                 return true;
             }),
             ct);
     }
+
+    /// <inheritdoc/>
+    public void ReportDamage(string key) => _open.CloseAll();
 
     /// <inheritdoc/>
     public Task CheckAsync(CancellationToken ct) => _others.RunAsync(
@@ -119,5 +124,6 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
         _writes.Dispose();
         _reads.Dispose();
         _others.Dispose();
+        _open.Dispose();
     }
 }

@@ -11,7 +11,7 @@ namespace StreamHouse.Storage.Objects;
 /// Reads for the folder store. It bypasses the page cache, because filling cache pages costs more than reading a fast disk again. While the disk is
 /// slow, it uses the page cache (ADR 11). Blocking; safe for concurrent use.
 /// </summary>
-internal sealed class FolderReader(DurableFiles files, string root, DiskTurns turns, TimeProvider clock)
+internal sealed class FolderReader(DurableFiles files, string root, DiskTurns turns, OpenFiles open, TimeProvider clock)
 {
     private const int StepBytes = 1 << 20;
 
@@ -60,13 +60,32 @@ internal sealed class FolderReader(DurableFiles files, string root, DiskTurns tu
         return done;
     }
 
+    // Never fails. The caller reads the rest in the usual way, which reports errors.
     private int TryReadAligned(string path, long position, Span<byte> destination)
     {
-        long began = clock.GetTimestamp();
-        int done = DirectFile.TryRead(files, path, position, destination);
+        if (DirectFile.CountReadable(position, destination) is not (> 0 and int bytes))
+        {
+            return 0;
+        }
+        (SafeFileHandle? kept, long stamp) = open.Take(path);
+        if ((kept ?? files.TryOpenDirect(path, FileAccess.Read)) is not { } file)
+        {
+            return 0;
+        }
+        (long began, TimeSpan waited) = (clock.GetTimestamp(), CoreWait.Measure());
+        int done = files.TryReadDirect(file, destination[..bytes], position);
+        waited = CoreWait.Measure() - waited;
         if (done > 0)
         {
-            _disk.Add(done, clock.GetElapsedTime(began));
+            _disk.Add(done, clock.GetElapsedTime(began), waited);
+        }
+        if (done == destination.Length)
+        {
+            open.Return(path, file, stamp);
+        }
+        else
+        {
+            file.Dispose();
         }
         return done;
     }

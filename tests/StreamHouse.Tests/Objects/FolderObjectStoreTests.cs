@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.Win32.SafeHandles;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Buffers;
@@ -104,21 +105,43 @@ public sealed class FolderObjectStoreTests : ObjectStoreContract, IDisposable
         await PutAsync("a", [Generate(Bytes)]);
         string path = Path.Combine(_folder, "a");
         var files = DurableFiles.ForThisSystem();
-        Assert.SkipWhen(DirectFile.TryRead(files, path, 0, AlignedMemory.Allocate(Bytes)) == 0, "This file system has no direct reads.");
+        using SafeFileHandle? file = files.TryOpenDirect(path, FileAccess.Read);
+        Assert.SkipWhen(file is null || files.TryReadDirect(file, AlignedMemory.Allocate(Bytes), 0) == 0, "This file system has no direct reads.");
 
-        DirectFile.TryRead(files, path, 0, new BufferPool(0).Rent(Bytes).Span).ShouldBe(Bytes);
+        Span<byte> block = new BufferPool(0).Rent(Bytes).Span;
+        files.TryReadDirect(file, block[..DirectFile.CountReadable(0, block)], 0).ShouldBe(Bytes);
+    }
+
+    [Fact]
+    public async Task A_repaired_or_deleted_object_is_not_read_from_its_open_file()
+    {
+        Memory<byte> block = AlignedMemory.Allocate(4096);
+        await PutAsync("a", [new byte[8192]]);
+        await PutAsync("sound", [Enumerable.Repeat((byte)1, 8192).ToArray()]);
+        await Store.ReadAsync("a", 0, block, default);
+
+        File.Move(Path.Combine(_folder, "sound"), Path.Combine(_folder, "a"), overwrite: true);
+        Store.ReportDamage("a");
+        await Store.ReadAsync("a", 0, block, default);
+        block.ToArray().ShouldAllBe(b => b == 1);
+
+        Task reading = Task.WhenAll(Enumerable.Range(0, 50).Select(_ => Store.ReadAsync("a", 0, AlignedMemory.Allocate(4096), default)));
+        await Store.DeleteAsync("a", default);
+        await Should.ThrowAsync<ObjectNotFoundException>(Store.ReadAsync("a", 0, block, default));
+        await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
     [Theory]
-    [InlineData(1, false)]
-    [InlineData(8, true)]
-    public void A_slow_disk_is_noticed_and_measured_again_after_a_minute(int millisecondsPerMegabyte, bool isSlow)
+    [InlineData(1, "9 0 3", false)]
+    [InlineData(8, "9 0 3", true)]
+    [InlineData(8, "9 7000000 3", false)]
+    public void A_slow_disk_is_noticed_and_measured_again_after_a_minute(int millisecondsPerMegabyte, string schedule, bool isSlow)
     {
         ManualTimeProvider clock = new();
         DiskSpeed disk = new(clock);
         for (int i = 0; i < 1000; i++)
         {
-            disk.Add(1_000_000, TimeSpan.FromMilliseconds(millisecondsPerMegabyte));
+            disk.Add(1_000_000, TimeSpan.FromMilliseconds(millisecondsPerMegabyte), CoreWait.Parse(Encoding.ASCII.GetBytes(schedule)));
         }
 
         disk.IsSlow.ShouldBe(isSlow);
