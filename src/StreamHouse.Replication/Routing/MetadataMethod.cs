@@ -22,7 +22,7 @@ internal sealed class MetadataMethod
     {
         (_method, _parameters, _result) = (method, method.GetParameters(), method.ReturnType.GenericTypeArguments.FirstOrDefault());
         _token = Array.FindIndex(_parameters, p => p.ParameterType == typeof(CancellationToken));
-        IsRead = Array.Exists(ReadingVerbs, verb => method.Name.StartsWith(verb, StringComparison.Ordinal));
+        IsRead = IsNameOfRead(method.Name);
     }
 
     /// <summary>Whether it changes nothing, so that it may be repeated and needs no order.</summary>
@@ -35,6 +35,8 @@ internal sealed class MetadataMethod
             .CreateDelegate<Func<Task<object?>, Task>>();
 
     private PropertyInfo ResultProperty => field ??= _method.ReturnType.GetProperty(nameof(Task<>.Result))!;
+
+    public static bool IsNameOfRead(string name) => Array.Exists(ReadingVerbs, verb => name.StartsWith(verb, StringComparison.Ordinal));
 
     public static MetadataMethod Of(string name) => ByName[name];
 

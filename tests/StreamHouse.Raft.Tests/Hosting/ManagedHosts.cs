@@ -4,6 +4,7 @@ using System.Text;
 using StreamHouse.Raft.Hosting;
 using StreamHouse.Raft.Hosting.Groups;
 using StreamHouse.Raft.Hosting.Logs;
+using StreamHouse.Raft.Hosting.Pooling;
 
 namespace StreamHouse.Raft.Tests.Hosting;
 
@@ -13,6 +14,8 @@ internal sealed class ManagedHosts : IAsyncDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("raft-managed-").FullName;
     private readonly Dictionary<NodeId, EndPoint> _addresses = TestCluster.Ids(1, 2, 3).ToDictionary(n => n, EndPoint (_) => FreePorts.Take());
     private readonly Dictionary<int, RaftHost> _hosts = [];
+
+    public Dictionary<int, EntryPool> Pools { get; } = [];
 
     public int Serving { get; set; }
 
@@ -30,6 +33,7 @@ internal sealed class ManagedHosts : IAsyncDisposable
     public async Task StartAsync(int node)
     {
         await (_hosts.GetValueOrDefault(node)?.DisposeAsync() ?? ValueTask.CompletedTask);
+        Pools[node] = new(new(SlabBytes: 4096, SlabsMax: 200, OnFree: array => Array.Clear(array)));
         RaftHostOptions options = new()
         {
             ClusterId = "test",
@@ -38,7 +42,7 @@ internal sealed class ManagedHosts : IAsyncDisposable
             Peers = new Dictionary<NodeId, EndPoint>(),
             Workers = 2,
             DiskStallTimeout = TimeSpan.FromMinutes(5),
-            Managed = new(TimeSpan.FromMinutes(5), () => Serving == node, () => Full == node),
+            Managed = new(TimeSpan.FromMinutes(5), () => Serving == node, () => Full == node) { Pool = Pools[node] },
         };
         _hosts[node] = await RaftHost.StartAsync(options, new FileLog(FolderOf(node), fileBytes: 64 << 10), CancellationToken.None);
         _hosts[node].Network.Partners!.SetAddresses(_addresses);

@@ -16,5 +16,8 @@ public sealed class QuorumScenarioTests
         SharedRuns.ShouldHold((Tier.IsLong ? QuorumScale.Large : QuorumScale.Small).Name, 1);
 
     [Fact]
+    public void The_traffic_of_an_agent_does_not_grow_with_its_fleet() => SharedRuns.ShouldHold(QuorumTraffic.All[Tier.IsLong ? 2 : 1].Name, 1);
+
+    [Fact]
     public void A_replica_that_catches_up_while_its_leaders_session_is_in_doubt_returns_to_sync() => SharedRuns.ShouldHold("quorum", 30205060);
 }

@@ -1,4 +1,3 @@
-using StreamHouse.Contracts.Partitions;
 using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Mirroring.Following;
@@ -7,7 +6,8 @@ namespace StreamHouse.Broker.Mirroring.Following;
 /// <param name="gapEnd">The offset up to which a gap counts.</param>
 /// <param name="read">Passes the batches from an offset on to a function, and returns its result.</param>
 internal sealed class LastRecordSearch(
-    PartitionStatus log, long gapEnd, int decompressedBytesMax, Func<long, Func<ReadOnlyMemory<byte>, long>, Task<long>> read)
+    (long LogStartOffset, long HighWatermark) log, long gapEnd, int decompressedBytesMax,
+    Func<long, Func<ReadOnlyMemory<byte>, long>, Task<long>> read)
 {
     private Fingerprint? _last;
 

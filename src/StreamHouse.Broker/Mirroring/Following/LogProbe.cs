@@ -113,7 +113,7 @@ internal sealed class LogProbe(TieredReader tiered, BufferPool buffers, int deco
     {
         // Markers and gaps may follow the record. In a compacted log, a gap can be a tombstone that the source still has.
         long gapEnd = config.CleanupPolicy.HasFlag(CleanupPolicy.Compact) ? 0 : log.HighWatermark;
-        Fingerprint? last = await new LastRecordSearch(log, gapEnd, decompressedBytesMax, lookAt).RunAsync();
+        Fingerprint? last = await new LastRecordSearch((log.LogStartOffset, log.HighWatermark), gapEnd, decompressedBytesMax, lookAt).RunAsync();
         Invariant.Check(last is null || last.Offset < log.HighWatermark, "A fingerprint is of a visible record.", Latch);
         return last;
     }

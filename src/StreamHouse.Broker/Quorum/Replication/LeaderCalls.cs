@@ -31,6 +31,21 @@ internal sealed class LeaderCalls
     /// <summary>Set when all servers should read the cluster.</summary>
     public AsyncSignal News { get; }
 
+    /// <summary>Whether only the creator of partitions announces their first leaders. Otherwise each leader would call each server.</summary>
+    public static bool IsLarge(ClusterView view) => view.Nodes.Count > 8;
+
+    /// <summary>Lets the servers learn of a writer that has opened here.</summary>
+    /// <param name="isFirst">Whether its group has had no leader before.</param>
+    public void NoteOpened(bool isFirst)
+    {
+        if (isFirst && IsLarge(_cluster.View))
+        {
+            _ = _cluster.TryReadAsync();
+            return;
+        }
+        News.Set();
+    }
+
     /// <summary>Takes a lease with a new epoch. Null if the row refuses the claim.</summary>
     public Task<Lease?> TakeAsync(LeaderClaim claim) => _takes.AddAsync(claim);
 

@@ -78,7 +78,7 @@ internal sealed class ReplicaDriver(LocalReplica replica, ReplicaKey me, QuorumS
         {
             return TimeSpan.Zero;
         }
-        return !services.MayLead() ? Patience : await OpenAsync(term);
+        return !services.MayLead() ? Patience : await OpenAsync(term, isFirst: row.Term == 0);
     }
 
     // Usually a successor takes the lease at once. Without one, the row must not send clients here.
@@ -103,7 +103,7 @@ internal sealed class ReplicaDriver(LocalReplica replica, ReplicaKey me, QuorumS
         return replica.LeadsTerm != term;
     }
 
-    private async Task<TimeSpan> OpenAsync(long term)
+    private async Task<TimeSpan> OpenAsync(long term, bool isFirst)
     {
         // Even a refused claim changes the view, which wakes this loop.
         if (_refused.Term == term && services.Clock.GetElapsedTime(_refused.At) < Patience)
@@ -134,7 +134,7 @@ internal sealed class ReplicaDriver(LocalReplica replica, ReplicaKey me, QuorumS
         {
             return RetryDelay;
         }
-        services.Calls.News.Set();
+        services.Calls.NoteOpened(isFirst);
         return TimeSpan.Zero;
     }
 

@@ -17,6 +17,12 @@ internal sealed class SimWires(SimKernel kernel, SimRandom random, IReadOnlyList
     /// <summary>The next call with this name arrives this late, after its caller has given up.</summary>
     public (string Call, TimeSpan Delay)? Late { get; set; }
 
+    /// <summary>The frames, requests and replies so far.</summary>
+    public long Messages { get; private set; }
+
+    /// <summary>Sees the name and the size of each call between nodes.</summary>
+    public Action<string, int>? Calling { get; set; }
+
     public void Cut(SimMachine from, SimMachine to, TimeSpan time) => _cuts[(from, to)] = kernel.Now + time;
 
     public bool IsCut(SimMachine from, SimMachine to) => _cuts.Count > 0 && _cuts.GetValueOrDefault((from, to)) > kernel.Now;
@@ -37,10 +43,13 @@ internal sealed class SimWires(SimKernel kernel, SimRandom random, IReadOnlyList
     }
 
     /// <summary>The travel time of a message. Null if it never arrives.</summary>
-    public TimeSpan? Travel(SimMachine from, SimMachine to) =>
-        from != to && (IsCut(from, to) || to.IsDark || random.Chance(Loss))
+    public TimeSpan? Travel(SimMachine from, SimMachine to)
+    {
+        Messages++;
+        return from != to && (IsCut(from, to) || to.IsDark || random.Chance(Loss))
             ? null
             : random.Duration(TimeSpan.FromMicroseconds(100), DelayMax);
+    }
 
     /// <summary>Runs <paramref name="answer"/> in the process at an address. Without a reply, only the token ends the wait.</summary>
     public async Task<T> CallAsync<T>(SimMachine from, string address, string call, Func<SimMachine, Task<T>> answer, CancellationToken ct)
@@ -87,6 +96,7 @@ internal sealed class SimNodeLinks(SimWires wires, SimMachine machine) : INodeLi
     public async Task<PooledBytes> CallAsync(string address, string call, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct)
     {
         byte[] sent = ToArray(PooledBytes.Join(request));
+        wires.Calling?.Invoke(call, sent.Length);
         return PooledBytes.Join([await wires.CallAsync(machine, address, call, async to => ToArray(await to.AnswerAsync(call, sent)), ct)]);
     }
 

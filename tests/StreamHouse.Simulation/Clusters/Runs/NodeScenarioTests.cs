@@ -24,5 +24,8 @@ public sealed class NodeScenarioTests
     public void A_node_that_contradicts_the_past_of_the_others_takes_no_part() => SharedRuns.ShouldHold(new NodesFromCopies().Name, 1);
 
     [Fact]
+    public void A_healthy_cluster_wastes_neither_bytes_nor_time() => SharedRuns.ShouldHold(new LeanCluster().Name, 1);
+
+    [Fact]
     public void A_PUT_on_a_node_that_has_left_fails_as_transient() => SharedRuns.ShouldHold(new RaftNodes().Name, 96);
 }

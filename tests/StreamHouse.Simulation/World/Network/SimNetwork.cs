@@ -39,9 +39,13 @@ internal sealed class SimNetwork(SimKernel kernel, SimRandom random)
         Faults = new NetworkFaults();
     }
 
+    /// <summary>The requests and responses so far.</summary>
+    public long Messages { get; private set; }
+
     /// <summary>Travel time of a message sent now; null if it never arrives.</summary>
     public TimeSpan? Travel(string from, string to)
     {
+        Messages++;
         TimeSpan delay = random.Duration(Faults.Delay.First, Faults.Delay.Last);
         if (_clogTo.TryGetValue(to, out TimeSpan until) && until > kernel.Now)
         {
