@@ -307,6 +307,7 @@ internal sealed partial class PartitionProducer
             if (outcome.Error is null)
             {
                 _recovery.Succeeded();
+                _topic.Rounds.IsReplicated = ProducerBatch.DurabilityOf(outcome.Durability) == RecordDurability.Quorum;
             }
             SendLocked(ref work);
         }

@@ -18,7 +18,6 @@ internal sealed class SendRounds(TimeProvider clock, CancellationToken closing)
     public const int LoadMin = 8;
 
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(1);
-    public static readonly TimeSpan WaitMax = 2 * Interval;
 
     // Reading the clock for each record would slow down the fastest senders.
     private const int RecordsPerLook = 4;
@@ -40,6 +39,11 @@ internal sealed class SendRounds(TimeProvider clock, CancellationToken closing)
     private bool _isWatching;
     private volatile bool _isOn;
 
+    /// <summary>Whether a majority of replicas acknowledges the batches. A round then costs several syncs, so rounds are half as frequent.</summary>
+    public bool IsReplicated { get; set; }
+
+    private TimeSpan Gap => IsReplicated ? 2 * Interval : Interval;
+
     /// <summary>Notes a partition for the next round. Returns false if there are no rounds now, so that it sends at once.</summary>
     public bool TryJoin(PartitionProducer partition)
     {
@@ -60,7 +64,7 @@ internal sealed class SendRounds(TimeProvider clock, CancellationToken closing)
     /// <summary>Counts a record. It sends the next round once the interval has passed, so the caller must hold no lock.</summary>
     /// <returns>Whether it has sent a round.</returns>
     public bool NoteRecord() =>
-        Interlocked.Increment(ref _records) % RecordsPerLook == 0 && IsOlderThan(Interval) && TrySend(isLate: false);
+        Interlocked.Increment(ref _records) % RecordsPerLook == 0 && IsOlderThan(Gap) && TrySend(isLate: false);
 
     private bool IsOlderThan(TimeSpan age) => clock.GetElapsedTime(Volatile.Read(ref _begunAt)) >= age;
 
@@ -70,7 +74,7 @@ internal sealed class SendRounds(TimeProvider clock, CancellationToken closing)
         bool startsWatch;
         lock (_gate)
         {
-            if (!IsOlderThan(isLate ? WaitMax : Interval))
+            if (!IsOlderThan(isLate ? 2 * Gap : Gap))
             {
                 return false;
             }
@@ -115,7 +119,7 @@ internal sealed class SendRounds(TimeProvider clock, CancellationToken closing)
     {
         do
         {
-            await Task.Delay(IsOlderThan(Interval) ? Interval : WaitMax, clock, closing).EndOffContext();
+            await Task.Delay(IsOlderThan(Gap) ? Gap : 2 * Gap, clock, closing).EndOffContext();
         }
         while (!closing.IsCancellationRequested && KeepsWatch());
     }

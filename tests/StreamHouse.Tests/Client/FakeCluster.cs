@@ -268,6 +268,8 @@ internal sealed class HeldBatch
     /// <summary>Appends the batch by the broker's rules, and responds.</summary>
     public void Accept() => End(_cluster.Partition(Topic, Partition).Append(Bytes));
 
+    public void AcceptAsQuorum() => End(_cluster.Partition(Topic, Partition).Append(Bytes) with { Durability = DurabilityReached.Quorum });
+
     /// <summary>Appends the batch by the broker's rules, but loses the response.</summary>
     public void AcceptAndLoseAnswer()
     {

@@ -9,6 +9,7 @@ public sealed class SendRoundsTests
     private static readonly TimeSpan Gap = SendRounds.Interval / 40;
 
     private readonly List<Task<RecordMetadata>> _sends = [];
+    private Action<HeldBatch> _accept = batch => batch.Accept();
     private ProducerRig _rig = new(partitions: Partitions);
 
     [Fact]
@@ -21,6 +22,18 @@ public sealed class SendRoundsTests
         _rig.Cluster.Sent.Count.ShouldBeInRange(9 * Partitions, 10 * Partitions);
         _rig.Cluster.Sent.Chunk(Partitions).ShouldAllBe(round => round.DistinctBy(batch => batch.Partition).Count() == Partitions);
         ShouldDeliverAllInOrder();
+    });
+
+    [Fact]
+    public void A_quorum_topic_gets_half_as_many_rounds() => _rig.RunWarm(() =>
+    {
+        _accept = batch => batch.AcceptAsQuorum();
+        BeginRounds();
+        BeginRounds();
+
+        Send(800, Gap);
+
+        _rig.Cluster.Sent.Count.ShouldBeInRange(9 * Partitions, 10 * Partitions);
     });
 
     [Fact]
@@ -49,7 +62,7 @@ public sealed class SendRoundsTests
         Send(1, TimeSpan.Zero);
         _rig.Cluster.Sent.ShouldBeEmpty();
 
-        _rig.Time.Advance(2 * SendRounds.WaitMax);
+        _rig.Time.Advance(4 * SendRounds.Interval);
         _rig.AcceptHeld();
 
         _sends.ShouldAllBe(send => send.IsCompletedSuccessfully);
@@ -143,7 +156,7 @@ public sealed class SendRoundsTests
         for (int i = 0; i < count; i++)
         {
             _sends.Add(_rig.Send($"{_sends.Count}", partition: isPlaced ? _sends.Count % Partitions : null));
-            _rig.Cluster.Held.FindAll(batch => batch.Partition != silent).ForEach(batch => batch.Accept());
+            _rig.Cluster.Held.FindAll(batch => batch.Partition != silent).ForEach(_accept);
             _rig.Time.Advance(gap);
         }
     }
