@@ -18,6 +18,7 @@
 # Each part is a file in bench/. Its table shows median, minimum and maximum.
 #   fleet      how several servers move partitions
 #   api        the way through an API server
+#   requests   an API server and an agent beside one server, and the cost of a request in a fleet
 #   merging    producers and consumers with and without merging
 #   compaction the bytes that a processor compacts in a second
 #   balance    the detection of hot partitions, its cost, and a skewed load; bench/balance.sh says how long its rows take
@@ -54,7 +55,7 @@ while [ $# -gt 0 ]; do
 done
 
 case $only in
-  fleet | api | merging | compaction | scaling | puts | telemetry | rights | zones | txn | cluster | console | search) ;;
+  fleet | api | requests | merging | compaction | scaling | puts | telemetry | rights | zones | txn | cluster | console | search) ;;
   balance | quorum | everyday | checkpoints | backups | cold | regions | split | registry | raft) ;;
   *)
     [[ $only, =~ ^(,|((throughput|latency|dotnet|coordinating|idle|tls|confluent|tail|growth|disk|bucket),)+)$ ]] || usage

@@ -1,13 +1,16 @@
 # Measures quorum topics on three nodes with librdkafka, in turn with three servers of JetStream and three members of etcd. Sourced by bench.sh.
 # Needs Debian's nats-server, libnats-dev, etcd-server, nghttp2-client, python3 and gcc. BENCH_ROWS chooses the rows, with spaces between them:
 #   in each round, by default   rate (6 partitions, with memory), wide (1,000 partitions), one (one at a time), steady, commits, transfer
+#   in each round, on request   java (the requests of Java's client), dotnet, txn
 #   once, after the last round  calm (BENCH_CALM_SECONDS at 80 % load, 600), kills (BENCH_KILLS, 200), many (BENCH_PARTITIONS, 10,000), replica
+#   also once                   both (50 kills of the metadata's leader), available, topics (1,000 in one request), crowd (BENCH_NODES, 12)
 # BENCH_RECORDS is the size of a run at full load (2,000,000), and BENCH_SECONDS the time of the other measurements (3).
 # BENCH_RECONNECT_MS sets the client's reconnect.backoff.max.ms.
 # shellcheck shell=bash disable=SC2154,SC1091 # bench/lib.sh sets the variables.
 
 . bench/kafka.sh
 . bench/quorum/faults.sh
+. bench/quorum/goals.sh
 
 nodes=(node-1 node-2 node-3) seconds=${BENCH_SECONDS:-3}
 rows=${BENCH_ROWS:-rate wide one steady commits transfer} records=${BENCH_RECORDS:-2000000}
@@ -16,8 +19,8 @@ wants() { [[ " $rows " =~ \ ($1)\  ]]; }
 kafka_port() { address "$1" kafka | sed 's/.*://'; }
 kafka_ports() { for name in "${nodes[@]}"; do kafka_port "$name"; done; }
 brokers() { kafka_ports | sed 's/^/127.0.0.1:/' | paste -sd,; }
-probe() { python3 bench/quorum/probe.py "$@"; }
-epochs() { kafka_ports | xargs python3 bench/quorum/probe.py whole "$1" | field epochs; }
+probe() { python3 -B bench/quorum/probe.py "$@"; }
+epochs() { kafka_ports | xargs python3 -B bench/quorum/probe.py whole "$1" | field epochs; }
 node_seconds() { for name in "${nodes[@]}"; do server_pid=${pids[$name]} processor_seconds; done | awk '{ sum += $1 } END { print sum }'; }
 full_load() { kafka_produce "$(brokers)" "$1" "${2:-$records}" 100; }
 
@@ -30,11 +33,12 @@ create_topic() {
 prepare_quorum() {
   local row name
   for row in $rows; do
-    [[ $row =~ ^(rate|wide|one|steady|commits|transfer|calm|kills|many|replica)$ ]] || { echo "BENCH_ROWS has the unknown row $row." >&2; exit 2; }
+    [[ $row =~ ^(rate|wide|one|steady|commits|transfer|calm|kills|many|replica|java|dotnet|txn|both|available|topics|crowd)$ ]] ||
+      { echo "BENCH_ROWS has the unknown row $row." >&2; exit 2; }
   done
-  hash nats-server etcd h2load gcc python3 || { sed -n '2s/^# //p' bench/quorum.sh >&2; exit 1; }
+  ! wants 'rate|one|kills|commits' || hash nats-server etcd h2load || { sed -n '2s/^# //p' bench/quorum.sh >&2; exit 1; }
   prepare_kafka
-  gcc -O2 bench/peers/jetstream.c -o "$work/jetstream" -lnats
+  gcc -O2 -march=native bench/kafka/kload.c -o "$work/kload"
   unset DATABASE_URL STREAMHOUSE_BUCKET
   trap 'crash "${!pids[@]}"; cleanup' EXIT
   choose_ports {nats,route}-{1,2,3} {node,kafka-node}-{1,2,3,4}
@@ -44,7 +48,10 @@ prepare_quorum() {
   create_topic single 1
   if wants wide; then create_topic wide 1000; fi
   if wants commits; then start_etcd; fi
-  if wants 'rate|one|kills'; then start_jetstream; fi
+  if wants 'rate|one|kills'; then
+    gcc -O2 bench/peers/jetstream.c -o "$work/jetstream" -lnats
+    start_jetstream
+  fi
 
   # The runtime compiles the busy code again during a first round, which does not count.
   measure_round 0
@@ -77,7 +84,7 @@ round_quorum() {
   [ "$1" = "$rounds" ] || return 0
   if wants commits; then crash etcd-{1,2,3}; fi
   if wants wide; then ctl topic delete wide >/dev/null; fi
-  for row in calm kills many replica; do
+  for row in calm kills both available many replica topics crowd; do
     if wants $row; then "measure_$row"; fi
   done
 }
@@ -86,7 +93,7 @@ round_quorum() {
 measure_round() {
   local row
   [ $(($1 % 2)) = 0 ] || measure_peers
-  for row in one steady transfer commits rate wide; do
+  for row in one steady transfer commits txn dotnet java rate wide; do
     if wants $row; then "measure_$row" "$1"; fi
   done
   [ $(($1 % 2)) = 1 ] || measure_peers
@@ -138,11 +145,12 @@ table_quorum() {
 | pause of a planned transfer, ms | $(summary transfer) | | | < 50 |
 | new epochs in $calm_seconds s at 80 % load | $(summary calm) | | | 0 |
 | a new leader acknowledges after each of $kills kills, p50 and p99 in ms | $(p50_p99 elected) | | | < 100, < 150 |
-| the same if the node also leads the metadata, ms | $(summary both_elected) | | | < 150 |
+| a new leader acknowledges if the node also led the metadata, ms | $(summary both_elected) | | | < 100 |
 | librdkafka's longest wait, p50 and p99 in ms, beside JetStream R3 | $(p50_p99 resumed) | $(summary jetstream_resumed) | | p99 < 1,000 |
 | $many idle partitions, % of a core for each node | $(summary many_idle %.1f) | | | < 3 |
 | $many partitions have leaders after a kill, ms | $(summary many_failover) | | | ≤ 2,000 |
 | $many partitions are in sync after a restart, ms | $(summary many_restart) | | | ≤ 5,000 |
 | a whole move to a new node, $((records / 2000)) MB written, ms | $(summary replica) | | | ≤ 2,000 |
+$(table_goals)
 T
 }

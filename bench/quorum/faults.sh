@@ -52,7 +52,7 @@ kill_leader() {
   done
 }
 
-# One producer of librdkafka lives through all kills. The last ones hit a node that also leads the metadata, and have a row of their own.
+# One producer of librdkafka lives through all kills.
 measure_kills() {
   local name leader
   coproc CLIENT { exec "$work/client" longest "$(brokers)" single 2>/dev/null; }
@@ -61,17 +61,25 @@ measure_kills() {
   for name in "${nodes[@]}"; do [ "$name" = "$leader" ] || break; done
   ctl partition move single/0 --to "$name" >/dev/null
   for _ in $(seq "$kills"); do kill_leader elected; done
-  for _ in $(seq $((1 + kills / 25))); do
-    epochs single >/dev/null
-    ctl partition move single/0 --to "$(metadata_leader)" >/dev/null
-    kill_leader both_elected
-  done
   crash client
 
   # Each of JetStream's elections takes seconds, so it gets fewer kills.
   for _ in $(seq $((1 + kills / 100))); do
     start_jetstream
     note jetstream_resumed "$(jetstream 1 100 "${pids[nats-1]}" "${pids[nats-2]}" "${pids[nats-3]}" | field resumed)"
+  done
+}
+
+# The killed node leads both the partition and the metadata.
+measure_both() {
+  local leader name servers
+  for _ in $(seq "${BENCH_KILLS:-50}"); do
+    epochs single >/dev/null
+    leader=$(metadata_leader) servers=()
+    ctl partition move single/0 --to "$leader" >/dev/null
+    for name in "${nodes[@]}"; do servers+=("${ports[kafka-$name]}=${pids[$name]}"); done
+    note both_elected "$(probe kill single "${servers[@]}" | field milliseconds)"
+    restart_node "$leader"
   done
 }
 
