@@ -20,7 +20,7 @@ internal sealed partial class TopicAdmin
         string name, int? partitionCount, Durability? durability, TopicConfig config, ReplicaRequest replicas, bool dryRun, CancellationToken ct) =>
         CreateAll([new(name, partitionCount, durability, config, replicas)], dryRun, ct)[0];
 
-    public IReadOnlyList<Task<CreatedTopic>> CreateAll(IReadOnlyList<NewTopic> topics, bool dryRun, CancellationToken ct)
+    public IReadOnlyList<Task<CreatedTopic>> CreateAll(IReadOnlyList<WantedTopic> topics, bool dryRun, CancellationToken ct)
     {
         List<Creation> creations = [.. topics.Select(topic => new Creation(topic))];
         Task all = RunAsync(creations, dryRun, ct);
@@ -47,7 +47,7 @@ internal sealed partial class TopicAdmin
         }
         if (dryRun)
         {
-            Plan(creations);
+            _ = Plan(creations).ToList();
             return;
         }
         await StorageFaults.TranslateAsync(() => FoundAsync(creations).WaitAsync(ct));
@@ -56,50 +56,64 @@ internal sealed partial class TopicAdmin
     private async Task<bool> FoundAsync(List<Creation> creations)
     {
         // A refusal that needs no turn must not wait for one. Many programs create their topics at each start.
-        if (creations.FindAll(creation => creation.Try(() => Check(creation.Asked))) is not [_, ..] valid
-            || await ChangeAsync(() => StoreAllAsync(Plan(valid))) is not [_, ..] stored)
+        List<Creation> valid = creations.FindAll(creation => _isUnsure || creation.Try(() => Check(creation.Asked)));
+        try
         {
-            return false;
+            return valid.Count > 0 && await ChangeAsync(() => StoreAllAsync(Plan(valid)));
         }
-        await (AwaitLeaders?.Invoke(stored) ?? Task.CompletedTask);
-        await (Announce?.Invoke() ?? Task.CompletedTask);
-        return true;
+        finally
+        {
+            if (valid.FindAll(c => c.IsServed).ConvertAll(c => c.Topic) is [_, ..] served)
+            {
+                await (AwaitLeaders?.Invoke(served) ?? Task.CompletedTask);
+                await (Announce?.Invoke() ?? Task.CompletedTask);
+            }
+        }
     }
 
-    private TopicDescription Check(NewTopic asked) =>
+    private TopicDescription Check(WantedTopic asked) =>
         CheckNew(asked.Name, asked.Partitions ?? asked.Replicas.Lists?.Count, asked.Durability, asked.Config);
 
-    private List<Creation> Plan(List<Creation> creations)
+    // It plans a topic only when that is enumerated. So the topics after a failed write cost no quota.
+    private IEnumerable<Creation> Plan(List<Creation> creations)
     {
-        List<TopicDescription> earlier = [];
+        List<Creation> earlier = [];
         PlaceTopic? place = null;
-        return creations.FindAll(creation => creation.Try(() =>
+        return creations.Where(creation => creation.Try(() =>
         {
             TopicDescription topic = creation.Topic = Check(creation.Asked);
-            ThrowIfSimilar(topic.Name, earlier);
-            ThrowIfTooMany(topic.Partitions, topic.Partitions, earlier.Sum(static t => t.Partitions));
+            earlier.RemoveAll(static c => c.IsServed || c.Refusal is not null);
+            ThrowIfSimilar(topic.Name, earlier.Select(static c => c.Topic));
+            ThrowIfTooMany(topic.Partitions, topic.Partitions, earlier.Sum(static c => c.Topic.Partitions));
             if (DurabilityRules.Of(topic.Durability).IsReplicated)
             {
                 place ??= Replicas!.BeginPlacing();
                 creation.Placed = place(topic.Partitions, creation.Asked.Replicas);
             }
             creation.Asked.Admit?.Invoke(topic);
-            earlier.Add(topic);
+            earlier.Add(creation);
         }));
     }
 
-    private async Task<List<TopicDescription>> StoreAllAsync(List<Creation> planned)
+    private async Task<bool> StoreAllAsync(IEnumerable<Creation> planned)
     {
         foreach (Creation[] together in planned.Chunk(WritesInFlightMax))
         {
-            await TaskWaits.AllAsync(together.Select(TryStoreAsync));
-            foreach (Creation creation in together.Where(c => c.Refusal is null))
+            Task<bool>[] writes = Array.ConvertAll(together, TryStoreAsync);
+            try
             {
-                await _sync.OpenAsync(creation.Topic);
-                creation.IsServed = true;
+                await TaskWaits.AllAsync(writes);
+            }
+            finally
+            {
+                foreach (Creation creation in together.Where((_, i) => writes[i] is { IsCompletedSuccessfully: true, Result: true }))
+                {
+                    await _sync.OpenAsync(creation.Topic);
+                    creation.IsServed = true;
+                }
             }
         }
-        return [.. planned.Where(c => c.IsServed).Select(c => c.Topic)];
+        return true;
     }
 
     private async Task<bool> TryStoreAsync(Creation creation)
@@ -118,9 +132,9 @@ internal sealed partial class TopicAdmin
         return creation.Refusal is null;
     }
 
-    private sealed class Creation(NewTopic asked)
+    private sealed class Creation(WantedTopic asked)
     {
-        public NewTopic Asked => asked;
+        public WantedTopic Asked => asked;
 
         public TopicDescription Topic { get; set; } = null!;
 

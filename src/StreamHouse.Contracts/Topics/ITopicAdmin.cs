@@ -50,7 +50,7 @@ public interface ITopicAdmin
 
     /// <summary>Creates topics together, or only checks them. Each succeeds or fails alone, and its checks count the earlier ones.</summary>
     /// <returns>A task for each topic, in their order.</returns>
-    IReadOnlyList<Task<CreatedTopic>> CreateAll(IReadOnlyList<NewTopic> topics, bool dryRun, CancellationToken ct) =>
+    IReadOnlyList<Task<CreatedTopic>> CreateAll(IReadOnlyList<WantedTopic> topics, bool dryRun, CancellationToken ct) =>
     [
         .. topics.Select(async topic =>
         {

@@ -144,5 +144,5 @@ internal sealed class CreateTopicsHandler(IBroker broker, KafkaOptions options) 
         return ordered.Length;
     }
 
-    private sealed record Prepared(NewTopic Topic, IReadOnlyList<string>? Agents, CreateTopicsResponse.Topic Answer);
+    private sealed record Prepared(WantedTopic Topic, IReadOnlyList<string>? Agents, CreateTopicsResponse.Topic Answer);
 }

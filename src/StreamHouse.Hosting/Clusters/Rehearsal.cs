@@ -81,7 +81,7 @@ internal static partial class Rehearsal
     /// <summary>It opens no socket. Each call goes to the node itself.</summary>
     private sealed class NoNetwork : SystemPorts, INodeLinks, IAsyncDisposable
     {
-        public INodeService Node { get; set; } = null!;
+        public ReplicatedNode Node { get; set; } = null!;
 
         public async Task<PooledBytes> CallAsync(string address, string call, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct)
         {

@@ -190,7 +190,7 @@ internal sealed class Engine : IAsyncDisposable
         undo.Add(clock.CreateTimer(static b => ((LocalBroker)b!).FreeIdleMemory(), broker, IdleInterval, IdleInterval).DisposeAsync);
         stores.FillReserve?.Invoke();
         (stores.Objects as FolderObjectStore)?.Turns.AreUploadsAwaited = broker.AreUploadsAwaited;
-        (host.Node?.Files as FolderObjectStore)?.Turns.AreUploadsAwaited = () => broker.AreUploadsAwaited() || host.Node.IsStoringWhole;
+        (host.Node?.Files as FolderObjectStore)?.Turns.AreUploadsAwaited = () => broker.AreUploadsAwaited() || host.Node!.IsStoringWhole;
         return new Engine(undo)
         {
             Broker = broker,

@@ -56,7 +56,7 @@ internal sealed class Arrival(NodeParts node, Func<string, CancellationToken, Ta
     }
 
     /// <summary>For a folder with a cluster. It asks once, and never waits for an answer, because all nodes may be starting.</summary>
-    /// <returns>The cards of the nodes that serve. Each has a past.</returns>
+    /// <returns>The cards of the cluster's other nodes. Those that serve have a past.</returns>
     /// <exception cref="NodeRefusedException">The folder is a copy, or belongs elsewhere.</exception>
     public async Task<NodeCard[]> CheckFolderAsync(CancellationToken ct)
     {
@@ -79,7 +79,7 @@ internal sealed class Arrival(NodeParts node, Func<string, CancellationToken, Ta
             node.Tasks.Logger.Suspicious($"{difference} This is expected only while a rolling restart changes the setting.");
         }
         _book.CheckOwnEntry();
-        return [.. others.Select(g => g.Card).OfType<NodeCard>().Where(card => card.Cluster == _book.Cluster && card.Past is not null)];
+        return [.. others.Select(g => g.Card).OfType<NodeCard>().Where(card => card.Cluster == _book.Cluster)];
     }
 
     private static void ThrowIfSecretIsWrong(Greeted[] others)

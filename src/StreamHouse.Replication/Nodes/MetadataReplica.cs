@@ -65,9 +65,9 @@ internal sealed class MetadataReplica : IAsyncDisposable
             tables = OpenTables(folder);
 
             // The leader could replace these tables by an image, without a look at them.
-            if (others.Length > 0 && tables.Applied > 0
+            if (Array.Exists(others, other => other.Past is not null) && tables.Applied > 0
                 && await tables.File.ReadAsync(session => Landmark.Read(session, book.Cluster.Generation), ct) is var end
-                && Array.Exists(others, other => other.Past!.Contradicts(end, book.Record.Past)))
+                && Array.Exists(others, other => other.Past?.Contradicts(end, book.Record.Past) == true))
             {
                 throw book.Condemn(Verdicts.Contradicted, NodeRefusedException.ChooseHistory);
             }

@@ -8,6 +8,8 @@ namespace StreamHouse.Replication.Nodes;
 /// </summary>
 internal static class ShortenedLogs
 {
+    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
+
     /// <exception cref="NodeRefusedException">The cards of the others prove that a log has lost entries.</exception>
     public static async Task RefuseAsync(NodeParts node, GroupStatus own, NodeCard[] others, CancellationToken ct)
     {
@@ -25,9 +27,21 @@ internal static class ShortenedLogs
         }
 
         // The first cards may be older than that commit.
-        if (IsLackedByMajority((await node.Greeter.GreetAllAsync(ct)).Select(greeted => greeted.Card).OfType<NodeCard>()))
+        for (; ; await node.Tasks.DelayAsync(LookInterval, ct))
         {
-            throw book.Condemn(Verdicts.LackedByMajority(book.Id, own.LastIndex, committed.Index));
+            NodeCard[] now = [.. (await node.Greeter.GreetAllAsync(ct)).Select(greeted => greeted.Card).OfType<NodeCard>()];
+            ct.ThrowIfCancellationRequested();
+            if (!IsLackedByMajority(now))
+            {
+                return;
+            }
+            if (IsLackedByMajority(now.Where(card => Array.Exists(others, first => first.Run == card.Run && first.Past is not null))))
+            {
+                throw book.Condemn(Verdicts.LackedByMajority(book.Id, own.LastIndex, committed.Index));
+            }
+
+            // A node that no leader has accepted yet may be the copy instead.
+            node.Tasks.Logger.Waiting("This node and another starting one lack a committed entry. It waits until the other has caught up.");
         }
 
         bool IsLackedByMajority(IEnumerable<NodeCard> cards) => committed.Voters.Count < 2 * committed.Voters.Count(voter => voter == book.Id

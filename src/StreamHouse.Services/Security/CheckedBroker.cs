@@ -58,15 +58,15 @@ internal sealed class CheckedBroker(IBroker broker, Caller caller)
         CreateTopics([new(name, partitions, durability, config, replicas)], dryRun, ct)[0];
 
     /// <inheritdoc cref="ITopicAdmin.CreateAll"/>
-    public IReadOnlyList<Task<CreatedTopic>> CreateTopics(IEnumerable<NewTopic> topics, bool dryRun, CancellationToken ct)
+    public IReadOnlyList<Task<CreatedTopic>> CreateTopics(IEnumerable<WantedTopic> topics, bool dryRun, CancellationToken ct)
     {
-        List<NewTopic> allowed = [];
+        List<WantedTopic> allowed = [];
         TaskCompletionSource<IReadOnlyList<Task<CreatedTopic>>> started = new();
         List<Task<CreatedTopic>> results = [.. topics.Select(CheckAsync)];
         started.SetResult(allowed.Count == 0 ? [] : broker.TopicAdmin.CreateAll(allowed, dryRun, ct));
         return results;
 
-        async Task<CreatedTopic> CheckAsync(NewTopic topic)
+        async Task<CreatedTopic> CheckAsync(WantedTopic topic)
         {
             caller.Demand(RightTo.CreateTopic, topic.Name);
             return await (dryRun ? JoinAsync(topic) : caller.AuditAsync(
@@ -74,7 +74,7 @@ internal sealed class CheckedBroker(IBroker broker, Caller caller)
                 () => JoinAsync(topic with { Admit = planned => Spend(planned.Partitions) })));
         }
 
-        async Task<CreatedTopic> JoinAsync(NewTopic topic)
+        async Task<CreatedTopic> JoinAsync(WantedTopic topic)
         {
             int place = allowed.Count;
             allowed.Add(topic);
@@ -82,7 +82,7 @@ internal sealed class CheckedBroker(IBroker broker, Caller caller)
         }
     }
 
-    private string DetailsOf(NewTopic topic)
+    private string DetailsOf(WantedTopic topic)
     {
         string size = $"partitions={topic.Partitions?.ToString(CultureInfo.InvariantCulture) ?? "default"}";
         bool hasFactor = topic.Replicas.Factor is not null && (topic.Durability ?? broker.TopicAdmin.DurabilityDefault) == Durability.Quorum;

@@ -339,6 +339,18 @@ internal enum EngineBreak
     /// <summary>A server reuses the arrays of entries that Raft keeps.</summary>
     ReuseEntryArrays,
 
+    /// <summary>A node builds a copy from batches that it does not hold.</summary>
+    CopyWithoutReference,
+
+    /// <summary>A node places each topic of a request as if it were the first.</summary>
+    PlaceTopicsAlone,
+
+    /// <summary>A node asks for the leader that Raft has already named.</summary>
+    SearchForWinner,
+
+    /// <summary>A node lets the copy of a leader vote beside a stale node.</summary>
+    TrustCopiedLeader,
+
     /// <summary>A server admits a batch that fits into no entry.</summary>
     ProposeOversizedBatch,
 

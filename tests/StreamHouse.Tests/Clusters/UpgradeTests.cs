@@ -45,7 +45,7 @@ public sealed class UpgradeTests
         ReplicaRules rules = new(cluster, new(), nodes["a"].MeasureCluster, new ManualTimeProvider(), new());
 
         await rules.AwaitHoldersAsync(durability: null, factor: null, CancellationToken.None).WaitAsync(Eventually.Limit);
-        Should.Throw<BrokerException>(() => rules.PlaceTopic(1, new(Factor: 3))).Message.ShouldStartWith("Server 'c' has a version without");
+        Should.Throw<BrokerException>(() => rules.BeginPlacing()(1, new(Factor: 3))).Message.ShouldStartWith("Server 'c' has a version without");
 
         await nodes.StartAsync("c");
         await Eventually.TrueAsync(() => nodes["a"].MeasureCluster().Older is null);

@@ -84,7 +84,7 @@ public sealed class SharedThreadTests
     public async Task Metadata_file_of_a_voter_is_never_read_on_a_shared_thread()
     {
         string folder = TestSite.CreateFolder();
-        await using (SqliteMetadataFile file = new(new() { Path = Path.Combine(folder, "metadata.db") }, TimeProvider.System))
+        await using (SqliteMetadataFile file = new(options: new() { Path = Path.Combine(folder, "metadata.db") }, TimeProvider.System))
         {
             (await OnLoopAsync(() => file.ReadAsync(static _ => SharedThread.IsCurrent, Ct))).ShouldBeFalse();
         }

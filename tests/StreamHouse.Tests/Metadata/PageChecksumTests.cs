@@ -149,7 +149,7 @@ public sealed class PageChecksumTests : IDisposable
 
     private string PathOf(string name) => Path.Combine(_folder, $"{name}.db");
 
-    private SqliteMetadataFile Open(string name) => new(new() { Path = PathOf(name) }, TimeProvider.System);
+    private SqliteMetadataFile Open(string name) => new(options: new() { Path = PathOf(name) }, TimeProvider.System);
 
     private void ShouldRefuse(string name) => Should.Throw<BrokerException>(() => Open(name)).Code.ShouldBe(BrokerErrorCode.DataDamaged);
 

@@ -9,7 +9,7 @@ public sealed class ReplicaTailTests
     [Fact]
     public void An_entry_has_the_bytes_of_version_1_and_another_version_is_refused()
     {
-        byte[] bytes = new TailEntry(TailEntryKind.Batch, 7, 258, "ab"u8.ToArray()).Encode();
+        byte[] bytes = new TailEntry(TailEntryKind.Batch, 7, 258, "ab"u8.ToArray()).Encode().ToArray();
 
         Convert.ToHexString(bytes).ShouldBe("0102" + "0700000000000000" + "0201000000000000" + "6162");
         bytes[0] = 2;

@@ -96,7 +96,7 @@ internal sealed record Fingerprint(long Offset, uint Checksum)
             {
                 aborts.RemoveAll(isOwn);
             }
-            else if (offset < EmptyUntil && HasLaterRecords(batch) && !(batch.IsTransactional && aborts.Exists(isOwn)))
+            else if (HasRecordsInGap(batch, decompressedBytesMax) && !(batch.IsTransactional && aborts.Exists(isOwn)))
             {
                 return Likeness.Other;
             }
@@ -126,7 +126,11 @@ internal sealed record Fingerprint(long Offset, uint Checksum)
         return Likeness.Unanswered;
     }
 
-    private bool HasLaterRecords(RecordBatchView batch) => batch is { RecordCount: > 0, IsControl: false } && batch.BaseOffset > Offset;
+    private bool HasLaterRecords(RecordBatchView batch) => batch is { RecordCount: > 0, IsControl: false } && (batch.BaseOffset > Offset || !HasRecord);
+
+    // A batch can begin before the gap, and end within it.
+    private bool HasRecordsInGap(RecordBatchView batch, int decompressedBytesMax) => batch.RecordCount > 0 && batch.BaseOffset < EmptyUntil
+        && (batch.BaseOffset > Offset || (batch.LastOffset > Offset && Find(batch.Bytes, EmptyUntil - 1, decompressedBytesMax)?.Offset > Offset));
 
     // Returns the last record up to an offset. A damaged batch has none, because it proves nothing about the history.
     private static Fingerprint? Find(ReadOnlySpan<byte> batch, long offset, int decompressedBytesMax)

@@ -98,9 +98,8 @@ internal sealed class LogProbe(TieredReader tiered, BufferPool buffers, int deco
             // The source may have trimmed the record, but not the gap after it.
             if (found[i] == Likeness.Removed && asked[i].Print.GapFrom(start.Offset) is { } gap)
             {
-                found[i] = (await AskAsync(broker, [(asked[i].Target, gap)], ct)).Found[0] is var rest and (Likeness.Other or Likeness.Unanswered)
-                    ? rest
-                    : Likeness.Removed;
+                (Likeness[] rest, string?[] refusals) = await AskAsync(broker, [(asked[i].Target, gap)], ct);
+                (found[i], problems[i]) = (rest[0] is Likeness.Other or Likeness.Unanswered ? rest[0] : Likeness.Removed, refusals[0]);
             }
         }
         return (found, problems);

@@ -40,7 +40,7 @@ internal sealed class LeanCluster : Scenario
         LocalBroker broker = cluster.Machines[1].Engine!.Broker!;
         TimeSpan began = run.Kernel.Now;
         IReadOnlyList<Task<CreatedTopic>> created =
-            broker.TopicAdmin.CreateAll([.. names.Select(name => new NewTopic(name, 1, null, EngineOptions.Topic, default))], false, default);
+            broker.TopicAdmin.CreateAll([.. names.Select(name => new WantedTopic(name, 1, null, EngineOptions.Topic, default))], false, default);
         await created[^1];
         Require(run.Kernel.Now - began < TimeSpan.FromSeconds(1), $"The topics have taken {run.Kernel.Now - began}.");
         await run.UntilAsync(() => created.All(task => task.IsCompleted), "all results");

@@ -16,7 +16,8 @@ internal sealed class NodesFromCopies : Scenario
         await RestartCopyAsync(run);
         await ShortenAsync(run, isLeader: true);
         await ShortenAsync(run, isLeader: false);
-        await ShortenUnseenAsync(run);
+        await ShortenUnseenAsync(run, hasStaleRestarted: false);
+        await ShortenUnseenAsync(run, hasStaleRestarted: true);
         await OutvoteAsync(run, hasRestarted: false);
         await OutvoteAsync(run, hasRestarted: true);
         await OutvoteAsync(run, hasRestarted: false, isPlanned: true);
@@ -60,7 +61,7 @@ internal sealed class NodesFromCopies : Scenario
     }
 
     // The leader returns from its copy before it has told anybody what it has synced.
-    private static async Task ShortenUnseenAsync(SimRun run)
+    private static async Task ShortenUnseenAsync(SimRun run, bool hasStaleRestarted)
     {
         using SimCluster cluster = await StartAsync(run);
         SimMachine[] machines = [.. cluster.Machines.OrderBy(m => m != cluster.Leader)];
@@ -71,9 +72,17 @@ internal sealed class NodesFromCopies : Scenario
         await run.Kernel.DelayAsync(TimeSpan.FromMilliseconds(40));
         restore();
         cluster.Wires.Heal();
-        cluster.Wires.Cut(whole, stale, TimeSpan.FromSeconds(2));
+        cluster.Wires.Cut(whole, stale, TimeSpan.FromSeconds(10));
+        if (hasStaleRestarted)
+        {
+            stale.Kill();
+            stale.Start();
+        }
+        await run.Kernel.DelayAsync(TimeSpan.FromSeconds(4));
         copied.Start();
-        await RequireRefusalAsync(run, copied, "a copy or an old backup");
+        await run.Kernel.DelayAsync(TimeSpan.FromSeconds(4));
+        Require(copied.Node?.Inside.Replica is null, "The copy of a leader takes part in an election.");
+        await (hasStaleRestarted ? Task.CompletedTask : RequireRefusalAsync(run, copied, "a majority of the voters would lack it"));
         await run.UntilAsync(() => stale.Serves && whole.Serves && cluster.Leader is not null, "a majority of the two others");
         Array.ForEach(machines, m => m.Kill());
     }
