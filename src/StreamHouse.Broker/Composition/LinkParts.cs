@@ -20,7 +20,7 @@ internal sealed class LinkParts
         LinkServices services = new(
             core.Ports, core.Options.Regions, core.Catalog, core.Buffers, core.Loops, parts.AgentGroup ?? "", core.Logger<LinkKeeper>())
         {
-            Probe = new(core.Tiered, core.Buffers, core.Options.DecompressedBatchBytesMax, core.Ports.Clock),
+            Probe = new(core.Tiered, new(core.Ports.Metadata, core.Barrier), core.Buffers, core.Options.DecompressedBatchBytesMax, core.Ports.Clock),
             IsUpgraded = () => parts.Follower?.View.Nodes.Any(
                 static n => Version.TryParse(n.Session.Version, out Version? version) && version is { Major: 0, Minor: < 6 }) != true,
         };

@@ -16,7 +16,7 @@ public sealed class LastRecordSearchTests
             (int records, int gaps) = (random.Between(0, 40), random.Between(1, 30));
             byte[][] log = [.. Enumerable.Range(0, records + gaps).Select(offset => BatchAt(offset, offset < records, random))];
             LastRecordSearch search = new((0, log.Length), log.Length, 1 << 20, (from, look) =>
-                Task.FromResult(look(log.Skip((int)from).Take(random.Between(1, 8)).SelectMany(batch => batch).ToArray())));
+                Task.FromResult(look(log.Skip((int)from).Take(random.Between(1, 8)).SelectMany(batch => batch).ToArray(), [])));
 
             Fingerprint found = (await search.RunAsync())!;
 

@@ -27,7 +27,7 @@ internal enum Likeness
 /// </summary>
 internal sealed record Fingerprint(long Offset, uint Checksum)
 {
-    /// <summary>The log has only markers and gaps between the record and this offset. Another history can have records there.</summary>
+    /// <summary>The log has no committed record between the record and this offset. Another history can have records there.</summary>
     public long EmptyUntil { get; init; }
 
     /// <summary>False if the log has no record, so that only its gap is known. <see cref="Offset"/> is then the one before the log start.</summary>
@@ -36,12 +36,8 @@ internal sealed record Fingerprint(long Offset, uint Checksum)
     /// <summary>The offset at which a comparison begins to read.</summary>
     public long FirstOffset => HasRecord ? Offset : Offset + 1;
 
-    /// <summary>Describes the markers and gaps with which a log begins, as aborted transactions leave them. Null if there are none.</summary>
-    public static Fingerprint? OfGap(ReadOnlySpan<byte> batches, long logStart, long below)
-    {
-        Fingerprint gap = new Fingerprint(logStart - 1, 0) { HasRecord = false }.WithGap(batches, below);
-        return gap.EmptyUntil > logStart ? gap : null;
-    }
+    /// <summary>Describes a log that has only markers, gaps and aborted records. Null if the range is empty.</summary>
+    public static Fingerprint? OfGap(long logStart, long end) => end > logStart ? new(logStart - 1, 0) { HasRecord = false, EmptyUntil = end } : null;
 
     /// <summary>A merged record needs only its state, whose clock names the write.</summary>
     public static Fingerprint Of(LoggedState record) => new(record.Offset, Crc32C.Compute(record.Header));
@@ -59,17 +55,6 @@ internal sealed record Fingerprint(long Offset, uint Checksum)
 
     /// <summary>Describes the rest of the gap. Null if it ends before the offset.</summary>
     public Fingerprint? GapFrom(long offset) => offset < EmptyUntil ? this with { Offset = offset - 1, HasRecord = false } : null;
-
-    /// <summary>Sets <see cref="EmptyUntil"/> from the batches in which the record was found, up to an offset.</summary>
-    public Fingerprint WithGap(ReadOnlySpan<byte> batches, long below)
-    {
-        long until = 0;
-        for (RecordBatchWalker walker = new(batches); walker.Read() && !HasLaterRecords(walker.Current);)
-        {
-            until = walker.Current.NextOffset;
-        }
-        return this with { EmptyUntil = Math.Min(until, below) };
-    }
 
     /// <summary>
     /// Looks for the record in a source's answer, and checks that the source has no committed record in the gap after it.
@@ -126,14 +111,8 @@ internal sealed record Fingerprint(long Offset, uint Checksum)
         return Likeness.Unanswered;
     }
 
-    private bool HasLaterRecords(RecordBatchView batch) => batch is { RecordCount: > 0, IsControl: false } && (batch.BaseOffset > Offset || !HasRecord);
-
-    // A batch can begin before the gap, and end within it.
-    private bool HasRecordsInGap(RecordBatchView batch, int decompressedBytesMax) => batch.RecordCount > 0 && batch.BaseOffset < EmptyUntil
-        && (batch.BaseOffset > Offset || (batch.LastOffset > Offset && Find(batch.Bytes, EmptyUntil - 1, decompressedBytesMax)?.Offset > Offset));
-
-    // Returns the last record up to an offset. A damaged batch has none, because it proves nothing about the history.
-    private static Fingerprint? Find(ReadOnlySpan<byte> batch, long offset, int decompressedBytesMax)
+    /// <summary>Finds the last record of a batch up to an offset. A damaged batch has none, because it proves nothing about the history.</summary>
+    public static Fingerprint? Find(ReadOnlySpan<byte> batch, long offset, int decompressedBytesMax)
     {
         using RecordBatchReader reader = new(decompressedBytesMax);
         if (RecordBatchValidator.Validate(batch, RecordBatchOrigin.Log) != RecordBatchError.None
@@ -150,6 +129,10 @@ internal sealed record Fingerprint(long Offset, uint Checksum)
         }
         return isFound && last.Offset >= 0 ? new(last.Offset, ChecksumOf(last)) : null;
     }
+
+    // A batch can begin before the gap, and end within it.
+    private bool HasRecordsInGap(RecordBatchView batch, int decompressedBytesMax) => batch.RecordCount > 0 && batch.BaseOffset < EmptyUntil
+        && (batch.BaseOffset > Offset || (batch.LastOffset > Offset && Find(batch.Bytes, EmptyUntil - 1, decompressedBytesMax)?.Offset > Offset));
 
     private static uint ChecksumOf(scoped in Record record)
     {

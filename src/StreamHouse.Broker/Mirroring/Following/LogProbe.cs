@@ -11,7 +11,7 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Mirroring.Following;
 
 /// <summary>Takes fingerprints of led partitions, and looks for fingerprints there and at sources. Thread-safe.</summary>
-internal sealed class LogProbe(TieredReader tiered, BufferPool buffers, int decompressedBytesMax, TimeProvider clock)
+internal sealed class LogProbe(TieredReader tiered, AbortedFinder aborted, BufferPool buffers, int decompressedBytesMax, TimeProvider clock)
 {
     private const int ProbeBytes = 256 << 10;
     private const int FetchBytesMax = 15 << 20;
@@ -26,7 +26,7 @@ internal sealed class LogProbe(TieredReader tiered, BufferPool buffers, int deco
     public Task<PartitionFetch> ReadAsync(PartitionWriter writer, long offset, int bytes, CancellationToken ct) =>
         ObjectRounds.ReadOneAsync(tiered, writer, new FetchPartition(writer.Partition, offset, bytes), clock, ct);
 
-    /// <summary>Finds the last visible record of a led partition, or else its gap. Null if it has neither.</summary>
+    /// <summary>Finds the last committed record of a led partition without open transactions, or else its gap. Null if it has neither.</summary>
     /// <exception cref="BrokerException">The partition cannot be read.</exception>
     public Task<Fingerprint?> FindLastAsync(PartitionWriter writer, CancellationToken ct) =>
         FindLastAsync(writer.Describe(), writer.Config, (from, look) => LookAsync(writer, from, look, ct));
@@ -38,9 +38,13 @@ internal sealed class LogProbe(TieredReader tiered, BufferPool buffers, int deco
         config,
         async (from, look) =>
         {
-            FetchRequest request = new([new FetchPartition(log.Partition, from, ProbeBytes)], 1, ProbeBytes, FollowerWait) { ReadsAsFollower = true };
+            FetchRequest request = new([new FetchPartition(log.Partition, from, ProbeBytes)], 1, ProbeBytes, FollowerWait)
+            {
+                ReadsAsFollower = true,
+                Isolation = IsolationLevel.ReadCommitted,
+            };
             using FetchResult read = await partitions.FetchAsync(request, ct);
-            return read.Partitions[0] is { Error: BrokerErrorCode.None } fetch && fetch.HighWatermark < log.HighWatermark
+            return read.Partitions[0] is { Error: BrokerErrorCode.None } fetch && fetch.LastStableOffset < log.HighWatermark
                 ? throw new BrokerException(BrokerErrorCode.TimedOut, "This server does not see the last records yet.")
                 : Look(read.Partitions[0], look);
         });
@@ -50,7 +54,7 @@ internal sealed class LogProbe(TieredReader tiered, BufferPool buffers, int deco
     public async Task<Likeness> CompareAsync(PartitionWriter writer, Fingerprint print, CancellationToken ct) =>
         print.Offset >= writer.Describe().LogEndOffset ? Likeness.Shorter
         : print.Offset < writer.Describe().LogStartOffset ? Likeness.Removed
-        : await LookAsync(writer, print.Offset, bytes => print.Compare(bytes.Span, decompressedBytesMax), ct);
+        : await LookAsync(writer, print.Offset, (batches, _) => print.Compare(batches, decompressedBytesMax), ct);
 
     /// <summary>Looks for a record in the source of each follower. A follower without an answer is told why it waits.</summary>
     public async Task<Likeness[]> CompareAsync(IRemoteBroker broker, IReadOnlyList<(Follower Follower, Fingerprint Print)> asked, CancellationToken ct)
@@ -107,8 +111,7 @@ internal sealed class LogProbe(TieredReader tiered, BufferPool buffers, int deco
         RemoteRead ReadOf(int i) => asked[i].Target with { Offset = from[i], BytesMax = ProbeBytes };
     }
 
-    private async Task<Fingerprint?> FindLastAsync(
-        PartitionStatus log, TopicConfig config, Func<long, Func<ReadOnlyMemory<byte>, long>, Task<long>> lookAt)
+    private async Task<Fingerprint?> FindLastAsync(PartitionStatus log, TopicConfig config, Func<long, BatchLook<long>, Task<long>> lookAt)
     {
         // Markers and gaps may follow the record. In a compacted log, a gap can be a tombstone that the source still has.
         long gapEnd = config.CleanupPolicy.HasFlag(CleanupPolicy.Compact) ? 0 : log.HighWatermark;
@@ -117,14 +120,23 @@ internal sealed class LogProbe(TieredReader tiered, BufferPool buffers, int deco
         return last;
     }
 
-    private async Task<T> LookAsync<T>(PartitionWriter writer, long offset, Func<ReadOnlyMemory<byte>, T> look, CancellationToken ct)
+    private async Task<T> LookAsync<T>(PartitionWriter writer, long offset, BatchLook<T> look, CancellationToken ct)
     {
         PartitionFetch fetch = await ReadAsync(writer, offset, ProbeBytes, ct);
+        try
+        {
+            fetch = fetch.Bytes > 0 ? await aborted.CompleteAsync(writer, offset, fetch, ct) : fetch;
+        }
+        catch
+        {
+            fetch.Release();
+            throw;
+        }
         using FetchResult read = new([fetch]);
         return Look(fetch, look);
     }
 
-    private static T Look<T>(PartitionFetch fetch, Func<ReadOnlyMemory<byte>, T> look)
+    private static T Look<T>(PartitionFetch fetch, BatchLook<T> look)
     {
         if (fetch.Error != BrokerErrorCode.None)
         {
@@ -132,9 +144,9 @@ internal sealed class LogProbe(TieredReader tiered, BufferPool buffers, int deco
         }
         if (fetch.Bytes == 0)
         {
-            return look(default);
+            return look([], []);
         }
         using FetchedBytes bytes = new(fetch);
-        return look(bytes.Memory);
+        return look(bytes.Memory.Span, fetch.Aborted);
     }
 }
