@@ -6,10 +6,11 @@ using System.Runtime.Intrinsics;
 using System.Runtime.Intrinsics.X86;
 
 // The Raft packages compile this file too, because they must not depend on record batches.
-#if SHARED_CHECKSUM
-namespace StreamHouse.Checksums;
-#else
+// Their copies get another namespace, so that a project can see both.
+#if !SHARED_CHECKSUM
 namespace StreamHouse.Records;
+#else
+namespace StreamHouse.Checksums;
 #endif
 
 /// <summary>

@@ -37,7 +37,7 @@ public interface IPeerCalls : IWitnessCalls, ILeaderCalls
     /// <summary>See <see cref="PeerRequests.ClaimAsync"/>. Waits 2 s at most.</summary>
     /// <exception cref="BrokerException">The process refused the request, or did not answer.</exception>
     Task<int> ClaimAsync(ClusterNode coordinator, PartitionClaim claim, CancellationToken ct) =>
-        Task.FromException<int>(new BrokerException(BrokerErrorCode.InvalidRequest, "These connections carry no claims."));
+        throw new BrokerException(BrokerErrorCode.InvalidRequest, "These connections carry no claims.");
 
     /// <summary>See <see cref="IPartitions.DeleteRecordsAsync"/>.</summary>
     /// <exception cref="BrokerException">The process refused the request, or did not answer.</exception>

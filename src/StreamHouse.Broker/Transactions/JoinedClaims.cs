@@ -35,7 +35,7 @@ internal sealed class JoinedClaims(Func<string, ProducerIdentity, Func<List<Topi
         catch (Exception e)
         {
             Close();
-            round.SetException(e);
+            round.TrySetException(e);
         }
 
         List<TopicPartition> Close()

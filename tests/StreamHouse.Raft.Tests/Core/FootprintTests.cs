@@ -77,15 +77,16 @@ public sealed class FootprintTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Core_has_no_static_state_and_refers_to_no_library()
+    public void Core_has_no_static_fields_but_the_tables_of_its_checksum_and_refers_to_no_library()
     {
         Assembly core = typeof(RaftNode).Assembly;
 
         core.GetTypes().Where(t => !t.FullName!.Contains('<', StringComparison.Ordinal))
             .SelectMany(t => t.GetFields(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static))
-            .Where(f => !f.IsLiteral).ShouldBeEmpty();
-        core.GetReferencedAssemblies().Select(a => a.Name)
-            .ShouldBeSubsetOf(["System.Runtime", "System.Collections", "System.Linq", "System.Memory", "System.Runtime.InteropServices"]);
+            .Where(f => !f.IsLiteral).Select(f => (f.DeclaringType!.Name, f.Name, f.IsInitOnly))
+            .ShouldBe([("Crc32C", "Shifts", true), ("Crc32C", "BytePowers", true)]);
+        core.GetReferencedAssemblies().Select(a => a.Name).ShouldBeSubsetOf(
+            ["System.Runtime", "System.Collections", "System.Linq", "System.Memory", "System.Runtime.InteropServices", "System.Runtime.Intrinsics"]);
     }
 
     private static RaftNode[] Group()

@@ -9,8 +9,8 @@ namespace StreamHouse.Tests.Holding;
 public sealed class HolderMemoryTests
 {
     [Theory]
-    [InlineData("Cluster:ReplaceAfter=1h", 12, 4, 60)]
-    [InlineData("Cluster:ReplaceAfter=1h Quorum:ReplaceAfter=10m Tail:RetainedBytesMax=50331648", 48, 4, 10)]
+    [InlineData("Cluster:ReplaceAfter=1h", 12, 8, 60)]
+    [InlineData("Cluster:ReplaceAfter=1h Quorum:ReplaceAfter=10m Tail:RetainedBytesMax=50331648", 48, 8, 10)]
     [InlineData("Role=Api", 48, 32, 10)]
     public void Holder_has_shorter_tails_unless_its_settings_say_otherwise(string settings, long tailMebibytes, int flushMebibytes, double minutes)
     {
