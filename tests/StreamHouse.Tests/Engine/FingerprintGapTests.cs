@@ -18,6 +18,20 @@ public sealed class FingerprintGapTests
         gap.Compare(new(10, logStart, null, []), batch, ref from, 1 << 20).ShouldBe(Likeness.Other);
     }
 
+    [Theory]
+    [InlineData(7, true)]
+    [InlineData(8, false)]
+    public void The_same_record_belongs_to_another_history_if_the_source_has_aborted_it(long abortedProducer, bool isOther)
+    {
+        Fingerprint last = Fingerprint.OfLast(EngineRig.Batch(["a"]), 1, 1 << 20)!;
+        using RecordBatchBuilder builder = new();
+        builder.Add(1_000, default, "a"u8.ToArray());
+        byte[] batch = builder.Build(new() { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 0, IsTransactional = true }).ToArray();
+        long from = last.FirstOffset;
+
+        last.Compare(new(2, 0, null, [new(abortedProducer, 0)]), batch, ref from, 1 << 20).ShouldBe(isOther ? Likeness.Other : Likeness.Same);
+    }
+
     [Fact]
     public void Records_in_the_gap_are_noticed_in_the_batch_of_the_last_record()
     {

@@ -27,6 +27,32 @@ public sealed class TransactionFailbackTests : MirrorRig
         back.StrayOffsets.ShouldBe(branch is null ? 0 : 4);
     }
 
+    [Theory]
+    [InlineData("delete", "t.diverged")]
+    [InlineData("compact", null)]
+    public async Task Only_compaction_explains_a_gap_in_the_place_of_a_committed_record(string policy, string? branch)
+    {
+        await WriteAsync(policy);
+        Source.Show(0, 5, At(4));
+
+        (await FailBackAsync()).Branch.ShouldBe(branch);
+    }
+
+    [Fact]
+    public async Task Gap_at_the_log_start_is_not_beyond_the_retention()
+    {
+        byte[] recent = EngineRig.Batch(["v"], timestamp: Clock.GetUtcNow().ToUnixTimeMilliseconds());
+        RecordBatchStamp.SetOffset(recent, 5, 0);
+        Set(("retention.ms", "3600000"));
+        Source.Show(0, 6, recent);
+        await CreateAsync();
+        await UntilAsync(m => m.Partitions[0].Offset == 6);
+
+        MirrorStatus promoted = await PromoteAsync();
+
+        promoted.Warnings.ShouldNotContain(warning => warning.Contains("retention"));
+    }
+
     [Fact]
     public async Task Mirror_that_has_copied_nothing_since_its_failback_notices_another_history()
     {
@@ -44,10 +70,10 @@ public sealed class TransactionFailbackTests : MirrorRig
 
     private Task<MirrorRestart> FailBackAsync() => Mirrors.FailBackAsync(new MirrorRequest("east") { Topic = "t" }, _ => Task.CompletedTask, Ct);
 
-    private async Task WriteAsync()
+    private async Task WriteAsync(string policy = "delete")
     {
         await Rig.Broker.TopicAdmin.CreateAsync("t", 1, Durability.Object, TopicConfig.Default, Ct);
-        Set((TopicConfig.SealedName, "false"), (LinkFacts.MirrorOf, $"{Topic.Id}"), (LinkFacts.PromotedOffsets, "0:4:-1"), ("retention.ms", "-1"));
+        Set((TopicConfig.SealedName, "false"), (LinkFacts.MirrorOf, $"{Topic.Id}"), (LinkFacts.PromotedOffsets, "0:4:-1"), ("cleanup.policy", policy));
         TopicPartition partition = new(Topic.Id, 0);
         foreach (string id in (string[])["committed", "aborted"])
         {

@@ -67,6 +67,10 @@ internal sealed record Fingerprint(long Offset, uint Checksum)
     public Likeness Compare(RemoteBatches answer, ReadOnlySpan<byte> batches, ref long from, int decompressedBytesMax)
     {
         Likeness found = from > Offset ? Likeness.Same : Compare(batches, decompressedBytesMax);
+        if (found == Likeness.Same && from <= Offset && IsAborted(answer, batches))
+        {
+            return Likeness.Other;
+        }
         if (found != Likeness.Same || EmptyUntil <= Offset + 1)
         {
             return found;
@@ -75,13 +79,7 @@ internal sealed record Fingerprint(long Offset, uint Checksum)
         for (RecordBatchWalker walker = new(batches); from < EmptyUntil && walker.Read();)
         {
             RecordBatchView batch = walker.Current;
-            (long producer, long offset) = (batch.ProducerId, batch.BaseOffset);
-            Predicate<RemoteAbort> isOwn = abort => abort.ProducerId == producer && abort.FirstOffset <= offset;
-            if (batch.IsControl)
-            {
-                aborts.RemoveAll(isOwn);
-            }
-            else if (HasRecordsInGap(batch, decompressedBytesMax) && !(batch.IsTransactional && aborts.Exists(isOwn)))
+            if (!Hides(aborts, batch) && HasRecordsInGap(batch, decompressedBytesMax))
             {
                 return Likeness.Other;
             }
@@ -128,6 +126,31 @@ internal sealed record Fingerprint(long Offset, uint Checksum)
             isFound = true;
         }
         return isFound && last.Offset >= 0 ? new(last.Offset, ChecksumOf(last)) : null;
+    }
+
+    // A copy can hold a transaction open that was committed later. The source then aborts it, and keeps its bytes.
+    private bool IsAborted(RemoteBatches answer, ReadOnlySpan<byte> batches)
+    {
+        List<RemoteAbort> aborts = [.. answer.Aborted];
+        RecordBatchWalker walker = new(batches);
+        bool isAborted = false;
+        while (walker.Read() && walker.Current.BaseOffset <= Offset)
+        {
+            isAborted = Hides(aborts, walker.Current);
+        }
+        return isAborted;
+    }
+
+    // Whether a batch is a marker or aborted. A marker takes its transaction from the list.
+    private static bool Hides(List<RemoteAbort> aborts, RecordBatchView batch)
+    {
+        (long producer, long offset) = (batch.ProducerId, batch.BaseOffset);
+        Predicate<RemoteAbort> isOwn = abort => abort.ProducerId == producer && abort.FirstOffset <= offset;
+        if (batch.IsControl)
+        {
+            aborts.RemoveAll(isOwn);
+        }
+        return batch.IsControl || (batch.IsTransactional && aborts.Exists(isOwn));
     }
 
     // A batch can begin before the gap, and end within it.

@@ -68,6 +68,7 @@ internal sealed record MirrorSource(string ClusterId, RemoteTopic Topic, IReadOn
         IRemoteLog remote, LogProbe probe, IEnumerable<(int Partition, Fingerprint Print)> records, bool needsAnswers, CancellationToken ct)
     {
         List<int> lacking = [];
+        List<(int Partition, Fingerprint Print)> removed = [];
         foreach (IGrouping<int, (int Partition, Fingerprint Print)> led in records.GroupBy(r => Topic.Leaders[r.Partition].Broker))
         {
             using IRemoteBroker broker = await ConnectAsync(remote, led.Key, ct);
@@ -77,6 +78,14 @@ internal sealed record MirrorSource(string ClusterId, RemoteTopic Topic, IReadOn
                 throw new BrokerException(BrokerErrorCode.TimedOut, "The source does not show its records now. Run the command again.");
             }
             lacking.AddRange(led.Where((_, i) => IsLacking(found[i])).Select(r => r.Partition));
+            removed.AddRange(led.Where((_, i) => found[i] == Likeness.Removed));
+        }
+
+        // Without compaction, a gap within the source's log stands for an aborted transaction of another history.
+        if (removed.Count > 0 && Settings?.GetValueOrDefault("cleanup.policy") == "delete")
+        {
+            long[] starts = await ReadStartsAsync(remote, ct);
+            lacking.AddRange(removed.Where(r => r.Print.Offset >= starts[r.Partition]).Select(r => r.Partition));
         }
         return lacking;
 

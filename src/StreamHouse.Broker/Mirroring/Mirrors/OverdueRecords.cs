@@ -88,6 +88,12 @@ internal sealed class OverdueRecords(LinkServices services, IPartitions partitio
     {
         long ageMax = RetentionPolicy.AgeMax(config), oldest = services.Clock.GetUtcNow().ToUnixTimeMilliseconds() - ageMax;
         long first = ageMax < 0 || oldest <= 0 ? log.LogStartOffset : await partitions.FindTimeAsync(log, oldest, ct);
+
+        // A gap has no time, and nothing to lose. An aborted transaction leaves one.
+        if (first > log.LogStartOffset && await partitions.FindTimeAsync(log, 0, ct) == first)
+        {
+            return log.LogStartOffset;
+        }
         return first < 0 ? log.HighWatermark : Math.Clamp(first, log.LogStartOffset, log.HighWatermark);
     }
 
