@@ -193,7 +193,8 @@ public sealed class CopierTests : IAsyncLifetime
         _source.Show(0, 6, At(0, "a"), At(5, "b"));
         await _rig.Broker.Mirrors.ResumeAsync("t", Ct);
 
-        await Eventually.TrueAsync(async () => (await StatusAsync()).State is MirrorState.Behind or MirrorState.Copying);
+        // Until the new copier exists, the status is the report from before the restart, which says that it copies.
+        await Eventually.TrueAsync(async () => await StatusAsync() is { State: MirrorState.Behind } or { Partitions: [{ Offset: 6 }] });
         ((await StatusAsync()).State, _rig.Status(Topic).LogEndOffset).ShouldBe((state, end));
     }
 
