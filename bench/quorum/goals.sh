@@ -10,7 +10,7 @@ kload() { "$work/kload" "$1" "$(kafka_port node-1)" "${@:2}" partitions=6 replic
 write_and_read() {
   note "write_$1" "$(kload produce "$@" | field recordsPerSecond)"
   note "read_$1" "$(kload fetch "$@" | field recordsPerSecond)"
-  ctl topic delete "$1" >/dev/null
+  ctl topic delete "$1" &>/dev/null
 }
 
 measure_java() {
