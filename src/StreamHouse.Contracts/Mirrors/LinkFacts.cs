@@ -32,6 +32,9 @@ public static class LinkFacts
     /// <summary>Of every topic: <c>number:id</c> for each of the last starts of the cluster's servers.</summary>
     public const string Starts = "streamhouse.starts";
 
+    /// <summary>Of every topic: the number of partitions that the responding server knows.</summary>
+    public const string Partitions = "streamhouse.partitions";
+
     /// <summary>Of a split topic: <c>child:offset</c> for each added partition. The offset is -1 while the child is closed.</summary>
     public const string SplitOffsets = "streamhouse.split.offsets";
 

@@ -11,6 +11,10 @@ internal static class TopicFacts
         LinkServices services, TopicDescription topic, bool isForLink, CancellationToken ct)
     {
         SortedDictionary<string, string> facts = new(StringComparer.Ordinal);
+        if (isForLink)
+        {
+            facts[LinkFacts.Partitions] = FactText.Of(topic.Partitions);
+        }
         if (topic.Splits is { } splits)
         {
             facts[LinkFacts.SplitOffsets] = FactText.Of(splits.Children.Select(long[] (split) => [split.Child, split.SplitOffset ?? -1]));

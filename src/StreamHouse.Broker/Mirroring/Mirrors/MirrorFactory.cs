@@ -128,6 +128,10 @@ internal sealed class MirrorFactory(LinkServices services, TopicAdmin topics)
     /// <summary>Checks the topic that <see cref="CreateAsync"/> would create.</summary>
     public TopicDescription Check(string name, MirrorRequest request, MirrorSource source, TopicDescription? replaced)
     {
+        if (!SourceSplits.Cover(source.Settings, source.Topic.Leaders.Count))
+        {
+            throw new BrokerException(BrokerErrorCode.TimedOut, $"A server of the source lacks the new partitions of '{source.Topic.Name}'. Retry.");
+        }
         TopicConfig config = replaced?.Config.Without(TopicConfig.SealedName).Without(TopicConfig.CleanupPausedName) ?? TopicConfig.Default;
         TopicSplits? splits = SourceSplits.Read(source.Settings, known: null, services.Clock.GetUtcNow());
         TopicDescription topic = topics.CheckNew(

@@ -39,6 +39,10 @@ internal static class SourceSplits
         return new TopicSplits(hash, children.ToImmutable());
     }
 
+    /// <summary>Whether the facts cover all partitions. They may come from a server that has not heard of the last split.</summary>
+    public static bool Cover(IReadOnlyDictionary<string, string>? settings, int partitions) =>
+        (FactText.ReadNumber(settings, LinkFacts.Partitions) ?? partitions) >= partitions;
+
     /// <summary>Stores the splits that a mirror lacks, together with their partitions.</summary>
     public static Task FollowAsync(
         LinkServices services, TopicAdmin topics, TopicId mirror, IReadOnlyDictionary<string, string>? settings, CancellationToken ct)

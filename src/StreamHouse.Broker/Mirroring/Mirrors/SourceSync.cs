@@ -107,7 +107,10 @@ internal sealed class SourceSync(
 
         // The splits come first. A group could read a child too early if the mirror had it as an ordinary partition.
         await SourceSplits.FollowAsync(services, topics, mirror.Topic, settings, ct);
-        await FollowPartitionsAsync(mirror, topic, ct);
+        if (SourceSplits.Cover(settings, topic.Leaders.Count))
+        {
+            await FollowPartitionsAsync(mirror, topic, ct);
+        }
         if (services.Book.FindMirror(mirror.Topic) is { Phase: not MirrorPhase.Promoted })
         {
             await topics.FollowConfigAsync(mirror.Topic, settings, ct);
