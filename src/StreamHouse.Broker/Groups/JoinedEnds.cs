@@ -3,8 +3,8 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Groups;
 
 /// <summary>
-/// Remembers where the children ended when a group first joined, until it has offsets in them. Later children need nothing, because their split
-/// gives the group offset 0. Guarded by the group's lock.
+/// Remembers where the children ended when a group first joined, until it has offsets in them. Later children start at 0.
+/// Guarded by the group's lock.
 /// </summary>
 /// <param name="timers">The time.</param>
 /// <param name="left">What earlier members have left. They may have read a parent, and stopped before they got its child.</param>
@@ -31,6 +31,12 @@ internal sealed class JoinedEnds(GroupTimers timers, Dictionary<TopicPartition, 
             _partitionsAtJoin.TryAdd(topic.Id, topic.Partitions);
             unknown.AddRange((topic.Splits?.Children ?? []).Where(c => c.Child < _partitionsAtJoin[topic.Id])
                 .Select(c => new TopicPartition(topic.Id, c.Child)).Where(child => !_ends.ContainsKey(child)));
+
+            // A split gives no offset to a group that joins after it, and this server may have heard of it only after the join.
+            foreach (PartitionSplit later in (topic.Splits?.Children ?? []).Where(c => c.Child >= _partitionsAtJoin[topic.Id]))
+            {
+                _ends.TryAdd(new TopicPartition(topic.Id, later.Child), (0, long.MaxValue));
+            }
         }
         return unknown;
     }

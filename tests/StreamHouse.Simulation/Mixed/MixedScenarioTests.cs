@@ -14,6 +14,10 @@ public sealed class MixedScenarioTests
 
     [Fact]
     [Full]
+    public void A_group_skips_nothing_if_its_coordinator_hears_late_of_a_split() => SharedRuns.ShouldHold("mixed", 109004133);
+
+    [Fact]
+    [Full]
     public void A_fetch_of_a_deleted_offset_waits_while_its_leader_is_in_doubt() => SharedRuns.ShouldHold("mixed", 102000871);
 
     [Fact]

@@ -17,6 +17,7 @@ internal static class SplitBreaks
             "if (partition.Splits.IsSplit && !view.IsControl && AnswerForSplits(request, null) is { } moved) "
             + "{ answer = moved; return true; }"),
         new(ChildWithoutOffset, "SplitSql", "groups.Union(readers)", "groups.Take(0)"),
+        new(ChildWithoutOffset, "JoinedEnds", "c.Child >= _partitionsAtJoin[topic.Id]", "false"),
         new(AssignChildEarly, "ChildJudge", "(hasOffset || waitsForFirstCommit)", "false"),
         new(WaitForMarker, "ChildJudge", "!filter.Hides(batches.Current)", "true"),
     ];
