@@ -1,3 +1,4 @@
+using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Groups;
@@ -53,7 +54,8 @@ internal sealed class JoinedEnds(GroupTimers timers, Dictionary<TopicPartition, 
             bool resumes = left.Remove(child, out long end) && hasCommits;
 
             // The group has read the topic before an undelete or a promotion, which keep no ends. The present end would skip records.
-            bool hasRead = review.Offsets?.Any(o => o.Partition.Topic == child.Topic && o.Offset > 0) != false;
+            TopicSplits? splits = review.Topics.Find(one => one.Topic.Id == child.Topic).Topic?.Splits;
+            bool hasRead = review.Offsets?.Any(o => o.Partition.Topic == child.Topic && IsCommit(o, splits)) != false;
 
             // A member may have got the child from the earlier coordinator, and not its end.
             bool hasWaited = resumes || hasRead || (Adopted is not null && (hasCommits || !Adopted.Contains(child)));
@@ -84,4 +86,8 @@ internal sealed class JoinedEnds(GroupTimers timers, Dictionary<TopicPartition, 
         }
         return Adopted?.Contains(child) == true ? left.GetValueOrDefault(child) : null;
     }
+
+    // Offset 0 of a child may come from its split.
+    private static bool IsCommit(GroupOffset stored, TopicSplits? splits) =>
+        stored.Offset > 0 || (stored.Offset == 0 && splits?.Of(stored.Partition.Partition) is null);
 }

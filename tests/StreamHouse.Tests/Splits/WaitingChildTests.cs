@@ -164,6 +164,19 @@ public sealed class WaitingChildTests : SplitRig
     }
 
     [Fact]
+    public async Task Group_that_brings_offset_0_of_the_parent_starts_a_child_without_one_at_its_beginning()
+    {
+        await SplitTwiceAsync();
+        await CommitAsync(null, (0, 0));
+
+        await StepAsync(isClassic: false);
+        await CommitAsync(_me, (0, 3));
+
+        await UntilAssignedAsync(isClassic: false, 0, 1, 2);
+        JoinedEnd.In((await Broker.Groups.FetchOffsetsAsync("g", [new(Topic.Id, 1)], Ct)).SingleOrDefault()).ShouldBe(0);
+    }
+
+    [Fact]
     public async Task Group_that_never_waited_resumes_a_child_without_an_offset_where_it_first_found_it()
     {
         await RestartAsync(Quick with { FirstCommitWait = TimeSpan.Zero });

@@ -33,6 +33,9 @@ internal sealed record Fingerprint(long Offset, uint Checksum)
     /// <summary>False if the log has no record, so that only its gap is known. <see cref="Offset"/> is then the one before the log start.</summary>
     public bool HasRecord { get; private init; } = true;
 
+    /// <summary>Finds the committed record at an earlier offset of the same log, or null. Null if that log is not at hand.</summary>
+    public Func<long, Task<Fingerprint?>>? FindEarlierAsync { get; init; }
+
     /// <summary>The offset at which a comparison begins to read.</summary>
     public long FirstOffset => HasRecord ? Offset : Offset + 1;
 

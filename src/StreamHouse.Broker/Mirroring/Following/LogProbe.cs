@@ -77,6 +77,7 @@ internal sealed class LogProbe(TieredReader tiered, AbortedFinder aborted, Buffe
         string?[] problems = new string?[asked.Count];
         long[] from = [.. asked.Select(static one => one.Print.FirstOffset)];
         List<int> open = [.. Enumerable.Range(0, asked.Count)], outside = [];
+        SortedSet<(int Asked, long FirstOffset)> aborts = [];
 
         // Only the first partition with records gets a batch that exceeds its limit. So the others are asked again.
         for (bool hasMoved = true; open.Count > 0 && hasMoved;)
@@ -86,6 +87,7 @@ internal sealed class LogProbe(TieredReader tiered, AbortedFinder aborted, Buffe
             foreach ((int i, RemoteBatches answer) in open.Zip(fetch.Partitions))
             {
                 problems[i] = answer.Error == RemoteError.None ? null : answer.Problem ?? "The source refuses the read.";
+                aborts.UnionWith(answer.Aborted.Where(abort => abort.FirstOffset < asked[i].Print.Offset).Select(abort => (i, abort.FirstOffset)));
                 outside.AddRange(answer.Error == RemoteError.OutOfRange ? [i] : []);
                 found[i] = problems[i] is not null ? Likeness.Unanswered
                     : answer.Batches is { Length: > 0 } batches ? asked[i].Print.Compare(answer, batches.Span, ref from[i], decompressedBytesMax)
@@ -106,9 +108,34 @@ internal sealed class LogProbe(TieredReader tiered, AbortedFinder aborted, Buffe
                 (found[i], problems[i]) = (rest[0] is Likeness.Other or Likeness.Unanswered ? rest[0] : Likeness.Removed, refusals[0]);
             }
         }
+        foreach ((int i, long firstOffset) in aborts.Where(abort => found[abort.Asked] == Likeness.Same))
+        {
+            (found[i], problems[i]) = await CompareAbortAsync(broker, asked[i].Target, asked[i].Print, firstOffset, ct);
+        }
         return (found, problems);
 
         RemoteRead ReadOf(int i) => asked[i].Target with { Offset = from[i], BytesMax = ProbeBytes };
+    }
+
+    // A transaction can begin before the last record, and end after it. The source has aborted it, so this log must not show it.
+    private async Task<(Likeness Found, string? Problem)> CompareAbortAsync(
+        IRemoteBroker broker, RemoteRead target, Fingerprint last, long firstOffset, CancellationToken ct)
+    {
+        Fingerprint? first;
+        try
+        {
+            first = last.FindEarlierAsync is { } find ? await find(firstOffset) : null;
+        }
+        catch (Exception e) when (e is BrokerException or IOException)
+        {
+            return (Likeness.Unanswered, $"The copy of offset {firstOffset} cannot be read, to compare it with the source. {e.Message}");
+        }
+        if (first is null)
+        {
+            return (Likeness.Same, null);
+        }
+        (Likeness[] found, string?[] problems) = await AskAsync(broker, [(target, first)], ct);
+        return found[0] is Likeness.Other or Likeness.Unanswered ? (found[0], problems[0]) : (Likeness.Same, null);
     }
 
     private async Task<Fingerprint?> FindLastAsync(PartitionStatus log, TopicConfig config, Func<long, BatchLook<long>, Task<long>> lookAt)
@@ -117,7 +144,10 @@ internal sealed class LogProbe(TieredReader tiered, AbortedFinder aborted, Buffe
         long gapEnd = config.CleanupPolicy.HasFlag(CleanupPolicy.Compact) ? 0 : log.HighWatermark;
         Fingerprint? last = await new LastRecordSearch((log.LogStartOffset, log.HighWatermark), gapEnd, decompressedBytesMax, lookAt).RunAsync();
         Invariant.Check(last is null || last.Offset < log.HighWatermark, "A fingerprint is of a visible record.", Latch);
-        return last;
+        return last is null ? null : last with { FindEarlierAsync = FindAtAsync };
+
+        Task<Fingerprint?> FindAtAsync(long offset) =>
+            new LastRecordSearch((Math.Max(offset, log.LogStartOffset), offset + 1), gapEnd: 0, decompressedBytesMax, lookAt).RunAsync();
     }
 
     private async Task<T> LookAsync<T>(PartitionWriter writer, long offset, BatchLook<T> look, CancellationToken ct)

@@ -87,7 +87,7 @@ internal static class HistoryCheck
             if (found == Likeness.Other)
             {
                 ((Copier)follower).Diverge(
-                    $"The source has another record at offset {print.FirstOffset} or just after it, so it has come back from a copy and lost records. "
+                    $"The source has another record at offset {print.FirstOffset} or near it, so it has come back from a copy and lost records. "
                     + "Earlier offsets can differ too.");
             }
 

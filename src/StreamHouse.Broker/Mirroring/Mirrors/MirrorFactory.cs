@@ -26,6 +26,17 @@ internal sealed record MirrorSource(string ClusterId, RemoteTopic Topic, IReadOn
     /// <summary>Whether the topic is or was a mirror of a topic here.</summary>
     public bool IsMirrorOf(TopicId topic) => Settings?.GetValueOrDefault(LinkFacts.MirrorOf) == topic.ToString();
 
+    /// <summary>Refuses if the facts and the list of leaders come from servers that know different partitions.</summary>
+    public void RequireAllPartitions()
+    {
+        if (FactText.ReadNumber(Settings, LinkFacts.Partitions) is { } known && known != Topic.Leaders.Count)
+        {
+            throw StaleServer();
+        }
+    }
+
+    public BrokerException StaleServer() => new(BrokerErrorCode.TimedOut, $"A server of the source lacks the new partitions of '{Topic.Name}'. Retry.");
+
     /// <summary>Asks the leaders for the log start of each partition.</summary>
     public async Task<long[]> ReadStartsAsync(IRemoteLog remote, CancellationToken ct)
     {
@@ -130,7 +141,7 @@ internal sealed class MirrorFactory(LinkServices services, TopicAdmin topics)
     {
         if (!SourceSplits.Cover(source.Settings, source.Topic.Leaders.Count))
         {
-            throw new BrokerException(BrokerErrorCode.TimedOut, $"A server of the source lacks the new partitions of '{source.Topic.Name}'. Retry.");
+            throw source.StaleServer();
         }
         TopicConfig config = replaced?.Config.Without(TopicConfig.SealedName).Without(TopicConfig.CleanupPausedName) ?? TopicConfig.Default;
         TopicSplits? splits = SourceSplits.Read(source.Settings, known: null, services.Clock.GetUtcNow());

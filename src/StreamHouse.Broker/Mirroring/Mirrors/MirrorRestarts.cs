@@ -52,6 +52,7 @@ internal sealed class MirrorRestarts(
         IRemoteLog remote = services.RequireLink(mirror.Link).Remote;
         MirrorSource source = await MirrorSource.ReadAsync(
             remote, mirror.Source, ct, ifMissing: " The mirror may have the only copy. To keep it, run 'streamctl mirror promote --force'.");
+        source.RequireAllPartitions();
         source = source with { HasOtherStarts = ServerStarts.Contradicts(source.Settings?.GetValueOrDefault(LinkFacts.Starts), mirror.SourceStart) };
         MirrorRequest request = new(mirror.Link) { Groups = mirror.Groups, CopiesAcls = mirror.CopiesAcls, BytesPerSecond = mirror.BytesPerSecond };
         await RefuseReadersAsync(topic, ct);
@@ -85,6 +86,7 @@ internal sealed class MirrorRestarts(
         {
             throw new BrokerException(BrokerErrorCode.InvalidRequest, obstacle);
         }
+        source.RequireAllPartitions();
         if (source.Settings!.GetValueOrDefault(LinkFacts.PromotedStart) is { } copiedStart)
         {
             source = source with { HasOtherStarts = ServerStarts.Contradicts(await services.ReadStartsAsync(ct), copiedStart) };
@@ -119,7 +121,7 @@ internal sealed class MirrorRestarts(
         long stray = final.Sum(end => Math.Max(0, end.Value - (others.Contains(end.Key) ? logs[end.Key].LogStartOffset : PromotedAt(end.Key))));
         List<KeptOffsets> kept = [.. starts.Select((start, p) => new KeptOffsets(p, start, others.Contains(p) ? start : Math.Max(start, PromotedAt(p))))];
         string? history = Warnings.Describe(
-            "All offsets of these partitions count as stray, and their groups begin at the log start. They differ from the source below the promotion",
+            "All offsets of these partitions count as stray, and their groups begin at the log start. They can differ from the source below the promotion",
             [.. others.Order().Select(p => $"{p}")]);
         string[] warnings = [.. Warnings.Split(Warnings.Join([history])), .. await DescribeMovesAsync(topic.Id, kept, Restart.Failback, ct)];
         return (await ReplaceAsync(topic, request, source, kept, prepare, ct), stray, warnings);
@@ -169,7 +171,10 @@ internal sealed class MirrorRestarts(
         {
             foreach ((int partition, (bool isRead, Fingerprint? last)) in some.Zip(await TaskWaits.AllAsync(some.Select(FindLastAsync))))
             {
-                diverged.UnionWith(isRead ? [] : [partition]);
+                // A marker after the last record decides about earlier ones, and two histories can differ in it alone.
+                bool endsWithGap = (last?.Offset + 1 ?? logs[partition].LogStartOffset) < logs[partition].HighWatermark;
+                bool isComparable = isRead && !(endsWithGap && source.HasOtherStarts);
+                diverged.UnionWith(isComparable ? [] : [partition]);
                 records.AddRange(last is null ? [] : [(partition, last)]);
             }
         }

@@ -16,6 +16,7 @@ namespace StreamHouse.Broker.Mirroring.Mirrors;
 internal sealed class OverdueRecords(LinkServices services, IPartitions partitions)
 {
     private const int SegmentPageRows = 1000;
+    private const long NoTimestamp = -1;
     private static readonly TimeSpan CountWaitMax = TimeSpan.FromSeconds(10);
 
     /// <summary>Returns the warning of a promotion, and whether retention must keep unread records.</summary>
@@ -90,7 +91,7 @@ internal sealed class OverdueRecords(LinkServices services, IPartitions partitio
         long first = ageMax < 0 || oldest <= 0 ? log.LogStartOffset : await partitions.FindTimeAsync(log, oldest, ct);
 
         // A gap has no time, and nothing to lose. An aborted transaction leaves one.
-        if (first > log.LogStartOffset && await partitions.FindTimeAsync(log, 0, ct) == first)
+        if (first > log.LogStartOffset && await partitions.FindTimeAsync(log, NoTimestamp, ct) == first)
         {
             return log.LogStartOffset;
         }
