@@ -28,6 +28,9 @@ internal sealed class ProduceStream(GrpcTransport transport, string topic, TimeP
     private long _lastUsedAt = clock.GetTimestamp();
     private bool _isEnded;
 
+    /// <summary>Whether a batch waits for the writing loop.</summary>
+    public bool HasOutgoing => _outgoing.Reader.TryPeek(out _);
+
     /// <summary>Starts the call. Batches may be sent before.</summary>
     public void Start() => _ = RunAsync();
 
@@ -127,7 +130,7 @@ internal sealed class ProduceStream(GrpcTransport transport, string topic, TimeP
                 while (_outgoing.Reader.TryRead(out Pending? next))
                 {
                     next.IsWritten = true;
-                    await GatheringStream.WriteAsync(requests, next.ToRequest(), hasMore: _outgoing.Reader.TryPeek(out _)).OffContext();
+                    await GatheringStream.WriteAsync(requests, next.ToRequest(), hasMore: HasOutgoing).OffContext();
                 }
             }
         }

@@ -7,7 +7,6 @@ namespace StreamHouse.Storage.Files;
 public sealed class DiskTurns(TimeProvider clock)
 {
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(0.7);
-    private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(4);
     private static readonly TimeSpan QuietPause = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan InUseFor = TimeSpan.FromSeconds(1);
 
@@ -18,6 +17,9 @@ public sealed class DiskTurns(TimeProvider clock)
 
     /// <summary>Tells whether appends wait for uploads. Pauses would then slow the intake, and with it the uploads again.</summary>
     public Func<bool> AreUploadsAwaited { get; set; } = static () => false;
+
+    /// <summary>The longest wait for a sync, in real time.</summary>
+    internal TimeSpan PauseMax { get; init; } = TimeSpan.FromMilliseconds(4);
 
     /// <summary>The bytes that the log has synced so far.</summary>
     internal long LoggedBytes => Volatile.Read(ref _loggedBytes);
@@ -41,7 +43,7 @@ public sealed class DiskTurns(TimeProvider clock)
         }
     }
 
-    /// <summary>Blocks until a sync ends that reaches a number of <see cref="LoggedBytes"/>, or follows a short pause. At most 4 ms.</summary>
+    /// <summary>Blocks until a sync ends that reaches a number of <see cref="LoggedBytes"/>, or follows a short pause.</summary>
     internal void WaitForTurn(long loggedBytes)
     {
         lock (_gate)

@@ -1,3 +1,5 @@
+using StreamHouse.Hosting.Clusters;
+using StreamHouse.Raft.Hosting.Logs;
 using StreamHouse.Storage.Files;
 using StreamHouse.Tests.Support;
 
@@ -44,6 +46,36 @@ public sealed class PacedTransferTests
         new PacedTransfer(turns).NextStep(FullStep).ShouldBe(FullStep);
     }
 
+    [Theory]
+    [InlineData(64 << 10, 0)]
+    [InlineData(1, 1)]
+    public async Task Step_begins_with_the_sync_that_brings_enough_bytes_or_follows_a_pause(int bytes, int pauseMs)
+    {
+        DiskTurns turns = new(_clock) { PauseMax = TimeSpan.FromHours(1) };
+        turns.NoteSync(0);
+        Thread step = new(() => turns.WaitForTurn(64 << 10)) { IsBackground = true };
+        step.Start();
+        await Eventually.TrueAsync(() => step.ThreadState.HasFlag(ThreadState.WaitSleepJoin));
+
+        turns.NoteSync(1);
+        _clock.Advance(TimeSpan.FromMilliseconds(pauseMs));
+        step.Join(TimeSpan.FromMilliseconds(20)).ShouldBeFalse();
+
+        turns.NoteSync(bytes);
+        step.Join(Eventually.Limit).ShouldBeTrue();
+    }
+
+    [Fact]
+    public void Log_of_the_replicas_paces_transfers_once_it_has_synced()
+    {
+        DiskTurns turns = new(_clock);
+        using PacingLog log = new(new CallingLog(() => turns.IsPacing.ShouldBeFalse()), turns);
+
+        log.Write([new(1, LogRecordKind.Entry, 1, 1, 0, new byte[100]), new(2, LogRecordKind.Entry, 1, 1, 0, new byte[20])]);
+
+        (turns.IsPacing, turns.LoggedBytes).ShouldBe((true, 120));
+    }
+
     [Fact]
     public async Task Transfers_on_several_threads_end_beside_a_log_that_stops_syncing()
     {
@@ -71,6 +103,17 @@ public sealed class PacedTransferTests
             {
                 transfer.WaitForTurn(transfer.NextStep(FullStep));
             }
+        }
+    }
+
+    private sealed class CallingLog(Action onWrite) : IRaftLog
+    {
+        public IReadOnlyCollection<StoredGroup> Recover() => [];
+
+        public void Write(ReadOnlySpan<LogRecord> records) => onWrite();
+
+        public void Dispose()
+        {
         }
     }
 }
