@@ -17,6 +17,9 @@ public sealed class MixedScenarioTests
     public void A_group_skips_nothing_if_its_coordinator_hears_late_of_a_split() => SharedRuns.ShouldHold("mixed", 109004133);
 
     [Fact]
+    public void A_mirror_stores_no_group_offsets_of_a_history_that_its_source_has_lost() => SharedRuns.ShouldHold("mixed", 112003151);
+
+    [Fact]
     [Full]
     public void A_fetch_of_a_deleted_offset_waits_while_its_leader_is_in_doubt() => SharedRuns.ShouldHold("mixed", 102000871);
 

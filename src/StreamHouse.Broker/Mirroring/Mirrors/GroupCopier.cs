@@ -24,6 +24,9 @@ internal sealed record OffsetSnapshot(
     /// <summary>The names in <see cref="StoredMirror.PassedTopics"/> that need no warning any more.</summary>
     public string[] Mended { get; init; } = [];
 
+    /// <summary>Each mirror's <see cref="StoredMirror.SourceStart"/> before the offsets were read.</summary>
+    public Dictionary<TopicId, string?> SourceStarts { get; init; } = [];
+
     /// <summary>Leaves out the mirrors of a later snapshot.</summary>
     public OffsetSnapshot Without(OffsetSnapshot later) => this with
     {
@@ -78,6 +81,7 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
     {
         List<StoredMirror> targets =
             [.. (await DescribeAsync([.. All], ct)).Where(Counts).Select(m => m.Mirror).Where(m => m.Groups.Length > 0 && isTarget(m))];
+        Dictionary<TopicId, string?> starts = All.ToDictionary(m => m.Topic, m => m.SourceStart);
         SourceGroups groups = await SourceGroups.ReadAsync(services, remote, targets, ct);
         if (groups.Offsets.Count == 0)
         {
@@ -96,7 +100,7 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
         List<CopiedOffset> known =
             [.. groups.Offsets.Where(o => ends.ContainsKey(o.Partition)).Select(o => o with { Offset = Math.Min(o.Offset, ends[o.Partition]) })];
         targets.RemoveAll(m => !awaited.Contains(m.Topic));
-        return Warn(new OffsetSnapshot(known, ends, groups.Problem, groups.Unread, []), groups, targets, topics, lacking);
+        return Warn(new OffsetSnapshot(known, ends, groups.Problem, groups.Unread, []) { SourceStarts = starts }, groups, targets, topics, lacking);
 
         bool Counts((StoredMirror Mirror, MirrorStatus Status) one) => IsAwaited(one) && !slow.Contains(one.Mirror.Topic);
     }
@@ -106,7 +110,7 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
         + "It may have the output of those groups. If it has none, pause it.";
 
     /// <summary>Lists the mirrors that lack records of the snapshot. If there are none, the offsets may be stored.</summary>
-    /// <returns>Also whether the snapshot is useless, because one of them no longer runs.</returns>
+    /// <returns>Also whether the snapshot is useless, because one of them no longer runs, or may have copied another history.</returns>
     public async Task<(List<TopicId> Mirrors, bool IsUseless)> FindLaggardsAsync(OffsetSnapshot snapshot, CancellationToken ct)
     {
         Invariant.Check(
@@ -125,10 +129,15 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
         ];
         if (lacking.Count == 0)
         {
-            return ([], false);
+            // A source that has started meanwhile may have come back from a copy. The mirrors then have other records at these offsets.
+            List<TopicId> restarted = [.. wanted.Select(p => p.Topic).Distinct().Where(HasNewStart)];
+            return (restarted, restarted.Count > 0);
         }
         List<StoredMirror?> rows = lacking.ConvertAll(services.Book.FindMirror);
         return (lacking, !rows.TrueForAll(IsRunning) || !(await DescribeAsync(rows!, ct)).TrueForAll(IsAwaited));
+
+        bool HasNewStart(TopicId mirror) =>
+            snapshot.SourceStarts.TryGetValue(mirror, out string? start) && start != services.Book.FindMirror(mirror)?.SourceStart;
     }
 
     private static bool IsRunning(StoredMirror? mirror) => mirror is { IsPaused: false, Divergence: null, Phase: not MirrorPhase.Promoted };
