@@ -252,7 +252,7 @@ internal sealed class MirrorSteps(Stage stage)
         {
             stage.Story.Note($"stops the consumers in {Away.Name}");
             await stage.StopReadersAsync(Away);
-            return await restart();
+            return await Away.AfterLastMemberAsync(restart);
         }
     }
 }

@@ -169,6 +169,22 @@ internal sealed class Site(SimRegions all, SimRegion region, IReadOnlySet<Featur
         }
     }
 
+    /// <summary>Runs a command that needs stopped consumers. A member whose leave was lost counts until its session ends.</summary>
+    public async Task<T> AfterLastMemberAsync<T>(Func<Task<T>> command)
+    {
+        for (TimeSpan began = Kernel.Now; ; await Kernel.DelayAsync(TimeSpan.FromSeconds(1)))
+        {
+            try
+            {
+                return await command();
+            }
+            catch (BrokerException e) when (e.Code == BrokerErrorCode.GroupSubscribedToTopic)
+            {
+                Require(Kernel.Now - began < Patience, $"A stopped member stays in {Name}: {e.Message}");
+            }
+        }
+    }
+
     /// <summary>Runs a command of the operator on a fresh view of the topics.</summary>
     public Task<T> OrderAsync<T>(Func<LocalBroker, Task<T>> command) => AskAsync(
         async broker =>

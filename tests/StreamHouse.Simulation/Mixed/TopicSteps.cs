@@ -46,8 +46,8 @@ internal sealed class TopicSteps(Stage stage)
         BranchRequest request = new(BranchKind.Restore, Stage.Topic, Stage.Topic) { At = wanted.TakenAt };
         try
         {
-            long later = (await Home.OrderAsync(broker => broker.Recovery!.BranchAsync(request with { IsDryRun = true }, default))).LaterRecords;
-            await Home.OrderAsync(broker => broker.Recovery!.BranchAsync(request, default));
+            long later = (await OrderAsync(request with { IsDryRun = true })).LaterRecords;
+            await OrderAsync(request);
             stage.Story.Note(Feature.Restore, $"restores the topic in {Home.Name}, and hears that {later} records may be lost");
             await ContinueAsync("After the restore", missing => missing.Count <= later ? missing : []);
             await stage.FillOffsetsAsync(Home);
@@ -62,6 +62,9 @@ internal sealed class TopicSteps(Stage stage)
             stage.Story.Note($"cannot restore: {e.Message}");
         }
         stage.StartApplications();
+
+        Task<BranchResult> OrderAsync(BranchRequest order) =>
+            Home.AfterLastMemberAsync(() => Home.OrderAsync(broker => broker.Recovery!.BranchAsync(order, default)));
     }
 
     public async Task UndeleteAsync()
