@@ -15,6 +15,7 @@
 #   growth     the cost of ten times the partitions, connections, groups and objects
 #   disk       a long write alone
 #   bucket     reading from an S3 server
+#   bare       the server beside a program in C that only writes, syncs and sends
 # Each part is a file in bench/. Its table shows median, minimum and maximum.
 #   fleet      how several servers move partitions
 #   api        the way through an API server
@@ -58,7 +59,7 @@ case $only in
   fleet | api | requests | merging | compaction | scaling | puts | telemetry | rights | zones | txn | cluster | console | search) ;;
   balance | quorum | everyday | checkpoints | backups | cold | regions | split | registry | raft) ;;
   *)
-    [[ $only, =~ ^(,|((throughput|latency|dotnet|coordinating|idle|tls|confluent|tail|growth|disk|bucket),)+)$ ]] || usage
+    [[ $only, =~ ^(,|((throughput|latency|dotnet|coordinating|idle|tls|confluent|tail|growth|disk|bucket|bare),)+)$ ]] || usage
     exec bench/against.sh "$rounds" "$only" "${others[@]}" ;;
 esac
 [ ${#others[@]} = 0 ] || usage

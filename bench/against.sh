@@ -8,6 +8,7 @@ for checkout in "${others[@]}" .; do "$checkout/build.sh"; done
 . bench/lib.sh
 gcc -O2 -march=native bench/kafka/kload.c -o "$work/kload"
 gcc -O2 bench/kafka/disk.c -o "$work/disk"
+gcc -O2 -pthread bench/kafka/bare.c -o "$work/bare"
 if [[ ,$only, =~ ,(coordinating|idle|tls|confluent|tail|growth|disk|bucket), ]]; then
   . bench/kafka.sh
   prepare_kafka

@@ -1,16 +1,16 @@
 # Measures what a fleet adds to a request: an API server and an agent beside one server, and the cost in each part. Sourced by bench.sh. Needs gcc.
 # shellcheck shell=bash disable=SC2154 # bench/lib.sh sets the variables.
 
-requests=60000
+cost_seconds=8
 
 prepare_requests() {
   gcc -O2 -march=native bench/kafka/kload.c -o "$work/kload"
   start single --data-dir "$work/single"
   start_stores
   # Without a limit, the local S3 server would get many times the PUTs that Amazon S3 can take in a row.
-  start agent --set Mode=Distributed --create-bucket --set ObjectUploads:PerSecondMax=15
+  start agent --set Mode=Distributed --create-bucket --set Kafka:Leaders=Api --set ObjectUploads:PerSecondMax=15
   ready single agent
-  start api --set Mode=Distributed --set Role=Api
+  start api --set Mode=Distributed --set Role=Api --set Kafka:Leaders=Api
   ready api
   for server in single api; do artifacts/streamctl topic create bench --partitions 6 -a "$(address $server grpc)" >/dev/null; done
   round_requests 0
@@ -28,23 +28,35 @@ tree_seconds() {
   for pid in "$1" $(pgrep -P "$1"); do server_pid=$pid processor_seconds; done | awk '{ sum += $1 } END { print sum }'
 }
 
+appended() { metric "$(address agent http)" append_records_total; }
+
 sample_costs() {
   local pid
   for pid in "${pids[api]}" "${pids[agent]}" "$(head -1 "$work"/postgres/*/postmaster.pid)"; do tree_seconds "$pid"; done
   metric "$(address agent http)" upload_duration_seconds_count
-  echo
+  printf '\n%s\n%s\n' "$(appended)" "$EPOCHREALTIME"
 }
 
 # Each request has one record and waits for the bucket.
 round_requests() {
-  local before rate
+  local before
   in_turn "$1" steady_single steady_api
   note added "$(difference steady_api_p99 steady_single_p99)"
+  before=$(appended)
+  "$work/kload" produce "$(address api kafka | sed 's/.*://')" "cost-$1" records=10000000 batch=1 producers=100 partitions=6 &
+  pids["load"]=$!
+  # kload first tries its producers one by one.
+  until (($(appended) > before + 5000)); do
+    kill -0 "${pids[load]}"
+    sleep 0.5
+  done
   before=$(sample_costs)
-  rate=$("$work/kload" produce "$(address api kafka | sed 's/.*://')" "cost-$1" records=$requests batch=1 producers=200 partitions=6 | field recordsPerSecond)
-  note rate "$rate"
-  note_lines cost_ < <(paste <(echo "$before") <(sample_costs) | awk -v n=$requests -v rate="$rate" '{ used[NR] = $2 - $1 } END {
-    print "api", 1e6 * used[1] / n; print "agent", 1e6 * used[2] / n; print "postgres", 1e3 * used[3] / used[4]; print "puts", used[4] * rate / n }')
+  sleep $cost_seconds
+  note_lines cost_ < <(paste <(echo "$before") <(sample_costs) | awk '{ used[NR] = $2 - $1 } END {
+    uploads = used[4]; requests = used[5]; seconds = used[6]
+    print "api", 1e6 * used[1] / requests; print "agent", 1e6 * used[2] / requests; print "postgres", 1e3 * used[3] / uploads
+    print "puts", uploads / seconds; print "rate", requests / seconds }')
+  crash load
 }
 
 table_requests() {
@@ -53,7 +65,7 @@ table_requests() {
 | one server, 50,000 records/s with acks=leader, p99 in ms | $(summary steady_single_p99 %.1f) | |
 | an API server and an agent, the same | $(summary steady_api_p99 %.1f) | |
 | the difference | $(summary added %.1f) | < 5 |
-| requests/s with acks=all through the API server | $(summary rate) | |
+| requests/s with acks=all through the API server | $(summary cost_rate) | |
 | processor time of the API server for each, µs | $(summary cost_api) | |
 | processor time of the agent for each, µs | $(summary cost_agent) | |
 | uploads/s | $(summary cost_puts %.1f) | |

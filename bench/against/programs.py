@@ -124,9 +124,9 @@ def serve(tools: Path, checkout: Path, *settings: str) -> Iterator[Server]:
 
 
 @contextmanager
-def serve_floor(tools: Path) -> Iterator[Broker]:
-    """Runs floor.c, which prints its port first."""
-    with subprocess.Popen([tools / "floor"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as process:
+def serve_floor(tools: Path, program: str, *arguments: str) -> Iterator[Broker]:
+    """Runs floor.c or bare.c, which prints its port first."""
+    with subprocess.Popen([tools / program, *arguments], stdout=subprocess.PIPE, text=True) as process:
         try:
             assert process.stdout is not None
             yield Broker(tools, process.pid, process.stdout.readline().strip())

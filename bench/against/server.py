@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from uuid import uuid4
 
-from programs import Rows, Server, figures
+from programs import Broker, Rows, Server, figures
 
 # The name of each shape of records, and its settings for kload.
 SHAPES = [
@@ -25,7 +25,7 @@ def own_topic(server: Server) -> Iterator[str]:
     server.streamctl("topic", "delete", name, "--yes")
 
 
-def kload(server: Server, verb: str, topic: str, settings: str) -> dict[str, float]:
+def kload(server: Broker, verb: str, topic: str, settings: str) -> dict[str, float]:
     """Adds the server's processor time to the figures. It counts until the server is quiet, so it includes the last upload."""
     server.settle()
     before = server.processor_seconds()

@@ -5,6 +5,7 @@ from collections.abc import Callable
 from pathlib import Path
 from uuid import uuid4
 
+from bare import bare
 from disturbances import growth, tail
 from programs import Broker, Rows, Server, figures, serve, serve_floor
 from server import dotnet, latency, throughput, warm_up
@@ -81,7 +82,7 @@ def bucket(tools: Path, checkout: Path) -> Rows:
 
 
 SHARING_A_SERVER: dict[str, Callable[[Server], Rows]] = {group.__name__: group for group in (throughput, latency, dotnet, coordinating)}
-ON_THEIR_OWN = {group.__name__: group for group in (idle, tls, tail, growth, disk, bucket)}
+ON_THEIR_OWN = {group.__name__: group for group in (idle, tls, tail, growth, disk, bucket, bare)}
 GROUPS = [*SHARING_A_SERVER, *ON_THEIR_OWN, "confluent"]
 DEFAULT_GROUPS = ["throughput", "latency", "dotnet"]
 
@@ -105,12 +106,12 @@ def measure_one_server(tools: Path, checkout: Path, groups: list[str]) -> Rows:
 
 def measure_peers(tools: Path, checkout: Path, groups: list[str]) -> Rows:
     """Measures what some targets refer to: the disk, the floor and Confluent.Kafka."""
-    bare = figures(tools / "disk", tools / "disk.bin", 1000, 1000)
-    yield "disk: write 1 GB and sync once, MB/s", bare["megabytesPerSecond"]
-    yield "disk: read it, MB/s", bare["readMegabytesPerSecond"]
-    yield "disk: write 4 KiB and sync, p50, ms", bare["syncP50"]
+    plain = figures(tools / "disk", tools / "disk.bin", 1000, 1000)
+    yield "disk: write 1 GB and sync once, MB/s", plain["megabytesPerSecond"]
+    yield "disk: read it, MB/s", plain["readMegabytesPerSecond"]
+    yield "disk: write 4 KiB and sync, p50, ms", plain["syncP50"]
     if "idle" in groups:
-        with serve_floor(tools) as floor:
+        with serve_floor(tools, "floor") as floor:
             yield "floor.c: 1,000 idle consumers, % of a core", idle_consumers(floor, "idle")
     if "confluent" in groups:
         program = ("dotnet", tools / "confluent/StreamHouse.ConfluentBenchmark.dll")
