@@ -42,6 +42,9 @@ public ref struct Record
     /// <summary>Size of the record without its length prefix.</summary>
     public readonly int BodyBytes => _end - _bodyAt;
 
+    /// <summary>The bytes of all records of the batch.</summary>
+    internal readonly ReadOnlySpan<byte> Payload => _payload;
+
     /// <summary>The record's bytes after the key's length: key, value and headers as they are stored.</summary>
     internal readonly ReadOnlySpan<byte> BytesFromKey => _payload[_keyAt.._end];
 

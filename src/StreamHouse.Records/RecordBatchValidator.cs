@@ -66,6 +66,10 @@ public static class RecordBatchValidator
     public static RecordBatchError CheckRecords(
         ReadOnlySpan<byte> batch, RecordBatchOrigin origin, RecordReader records, out RecordBatchContent content)
     {
+        if (PlainRecords.TryCheck(new RecordBatchView(batch), records.Unread, out content))
+        {
+            return RecordBatchError.None;
+        }
         NoWatch none = default;
         return CheckRecords(batch, origin, records, ref none, out content);
     }

@@ -50,6 +50,9 @@ public ref struct RecordReader
     [UnscopedRef]
     public readonly ref readonly Record Current => ref _current;
 
+    /// <summary>The bytes after the current record.</summary>
+    internal readonly ReadOnlySpan<byte> Unread => _current.Payload[_at..];
+
     /// <summary>Supports <c>foreach</c>.</summary>
     public readonly RecordReader GetEnumerator() => this;
 
