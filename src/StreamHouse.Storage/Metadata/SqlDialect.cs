@@ -56,6 +56,9 @@ internal abstract class SqlDialect
     /// <summary>Reads a UUID column.</summary>
     public abstract Guid DecodeGuid(DbDataReader reader, int column);
 
+    /// <summary>Returns the view of a reader's current row.</summary>
+    public virtual SqlRow RowOf(DbDataReader reader) => new(reader, this);
+
     /// <summary>Like <see cref="Now"/>, but the parameter <c>@stamp</c> counts if the store's clock is over a minute behind it.</summary>
     public string NowOrStamp => field ??= $"CASE WHEN @stamp > {Now} + 60000 THEN @stamp ELSE {Now} END";
 

@@ -95,7 +95,7 @@ internal sealed class SqlSession(DbConnection connection, SqlDialect dialect) : 
         List<T> rows = [];
         using (DbDataReader reader = command.ExecuteReader())
         {
-            SqlRow row = new(reader, Dialect);
+            SqlRow row = Dialect.RowOf(reader);
             while (reader.Read())
             {
                 rows.Add(map(row));
@@ -220,26 +220,4 @@ internal sealed class SqlSession(DbConnection connection, SqlDialect dialect) : 
         _statements.Add(sql, command);
         return command;
     }
-}
-
-/// <summary>The current row of a query.</summary>
-internal readonly struct SqlRow(DbDataReader reader, SqlDialect dialect)
-{
-    public long Long(int column) => reader.GetInt64(column);
-
-    public int Int(int column) => reader.GetInt32(column);
-
-    public double Double(int column) => reader.GetDouble(column);
-
-    public string Text(int column) => reader.GetString(column);
-
-    public string? TextOrNull(int column) => reader.IsDBNull(column) ? null : reader.GetString(column);
-
-    public Guid Guid(int column) => dialect.DecodeGuid(reader, column);
-
-    public Guid? GuidOrNull(int column) => reader.IsDBNull(column) ? null : dialect.DecodeGuid(reader, column);
-
-    public byte[] Bytes(int column) => reader.GetFieldValue<byte[]>(column);
-
-    public bool IsNull(int column) => reader.IsDBNull(column);
 }

@@ -62,6 +62,8 @@ internal sealed class SqliteDialect(string source, TimeProvider clock) : SqlDial
         _ => value,
     };
 
+    public override SqlRow RowOf(DbDataReader reader) => SqliteRow.IsSupported ? new SqliteRow((SqliteDataReader)reader, this) : base.RowOf(reader);
+
     public override Guid DecodeGuid(DbDataReader reader, int column)
     {
         string text = reader.GetString(column);
