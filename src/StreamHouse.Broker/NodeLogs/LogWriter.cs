@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
@@ -17,7 +16,7 @@ internal sealed class LogWriter : IAsyncDisposable
     private readonly Dictionary<long, long> _lastIndexes;
     private readonly TimeProvider _clock;
     private readonly BrokerMetrics _metrics;
-    private readonly FrameBuilder _frame;
+    private readonly FramePair _pair;
 
     // Never disposed, because a wait for idleness can read its token after the writer has closed.
     private readonly CancellationTokenSource _stopping = new();
@@ -54,7 +53,7 @@ internal sealed class LogWriter : IAsyncDisposable
         _lastIndexes = lastIndexes;
         _clock = clock;
         _metrics = metrics;
-        _frame = new FrameBuilder(device, options.FrameBytesMax);
+        _pair = new FramePair(device, options.FrameBytesMax, lastIndexes);
         _durable = space.Active.Header.Start + space.Active.Used;
     }
 
@@ -94,6 +93,7 @@ internal sealed class LogWriter : IAsyncDisposable
         lock (_gate)
         {
             _waiting.Add(entry);
+            _pair.FillNext(_waiting);
             if (_running)
             {
                 return;
@@ -224,11 +224,12 @@ internal sealed class LogWriter : IAsyncDisposable
     private bool Take()
     {
         _taken.Clear();
-        _done = _built = 0;
+        _done = 0;
         TaskCompletionSource? quiet;
         bool watch;
         lock (_gate)
         {
+            _built = _pair.CloseNext();
             ForgetEnded(_endedTaken);
             if (_waiting.Count > 0)
             {
@@ -268,15 +269,18 @@ internal sealed class LogWriter : IAsyncDisposable
     {
         while (_done < _taken.Count && Volatile.Read(ref _failure) is null)
         {
-            if (LogLayout.FrameBytesAlone(_taken[_done].Batch.Length) > _space.Active.Room)
-            {
-                RollOver();
-            }
             Build();
             LogFileInUse file = _space.Active;
             int offset = file.Used;
             int batches = _built - _done;
-            bool refused = _space.Use(_frame.FrameBytes, _taken, _done, batches);
+            bool refused = _space.Use(_pair.Current.FrameBytes, _taken, _done, batches);
+            if (_built == _taken.Count)
+            {
+                lock (_gate)
+                {
+                    _pair.OpenNext(file.Room);
+                }
+            }
             await WriteAsync(file, offset, batches);
             _unproven = true;
             CompleteBuilt();
@@ -306,15 +310,15 @@ internal sealed class LogWriter : IAsyncDisposable
     /// <summary>Copies as many batches as fit into the frame and releases their buffers.</summary>
     private void Build()
     {
-        int room = _space.Active.Room;
-        _frame.Start(_taken[_built].Batch.Length);
-        while (_built < _taken.Count && _frame.Fits(_taken[_built].Batch.Length, room))
+        if (_built == _done)
         {
-            NodeLogEntry entry = _taken[_built++];
-            ref long lastIndex = ref CollectionsMarshal.GetValueRefOrAddDefault(_lastIndexes, entry.Group, out _);
-            _frame.AddEntry(entry.Group, entry.Epoch, ++lastIndex, entry.BaseOffset, entry.Count, entry.Batch.Span);
-            entry.Batch.Owner.Release();
+            if (LogLayout.FrameBytesAlone(_taken[_done].Batch.Length) > _space.Active.Room)
+            {
+                RollOver();
+            }
+            _pair.Current.Start(_taken[_built].Batch.Length);
         }
+        _pair.Fill(_taken, ref _built, _space.Active.Room);
         AddHints();
     }
 
@@ -324,7 +328,7 @@ internal sealed class LogWriter : IAsyncDisposable
         {
             foreach ((long group, long endOffset) in _hints)
             {
-                if (!_frame.TryAddTrimHint(group, endOffset))
+                if (!_pair.Current.TryAddTrimHint(group, endOffset))
                 {
                     return;
                 }
@@ -339,7 +343,7 @@ internal sealed class LogWriter : IAsyncDisposable
 
     private async ValueTask WriteAsync(LogFileInUse file, int offset, int batches)
     {
-        ReadOnlyMemory<byte> frame = _frame.Finish(file.Header.FileId, file.Header.Start + offset, _durable);
+        ReadOnlyMemory<byte> frame = _pair.Current.Finish(file.Header.FileId, file.Header.Start + offset, _durable);
         Invariant.Check(
             offset % LogLayout.BlockBytes == 0 && file.Header.Start + offset >= _durable, "A write never touches a block with synced data.", Latch);
         Interlocked.Increment(ref _frames);
@@ -373,7 +377,7 @@ internal sealed class LogWriter : IAsyncDisposable
         }
         if (_failure is null && _space.TryUseBlock(out int offset))
         {
-            _frame.Start(-1);
+            _pair.Current.Start(-1);
             AddHints();
             await WriteAsync(_space.Active, offset, batches: 0);
             _unproven = false;

@@ -29,6 +29,20 @@ public static class SyncingThread
         }
     }
 
+    /// <summary>Runs an action after the continuations that this thread has collected so far, or at once if there are none.</summary>
+    public static void RunLast(Action action)
+    {
+        ArgumentNullException.ThrowIfNull(action);
+        if (_collected is { Count: > 0 } collected)
+        {
+            collected.Enqueue((static last => ((Action)last!)(), action));
+        }
+        else
+        {
+            action();
+        }
+    }
+
     /// <summary>Runs one step of a dedicated thread, and then the continuations that it has collected.</summary>
     public static T Run<T>(Func<T> step)
     {

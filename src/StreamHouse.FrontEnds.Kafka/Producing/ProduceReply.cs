@@ -187,7 +187,9 @@ internal sealed class ProduceReply : PendingReply
         if (SkipCompleted())
         {
             _completed = true;
-            _continuation!();
+
+            // The other replies of the same sync complete first, so that one send carries them all.
+            SyncingThread.RunLast(_continuation!);
         }
         else
         {

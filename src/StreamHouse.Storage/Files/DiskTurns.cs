@@ -6,6 +6,11 @@ namespace StreamHouse.Storage.Files;
 /// </summary>
 public sealed class DiskTurns(TimeProvider clock)
 {
+    internal const int ShortStepBytes = 128 << 10;
+    private const int LongStepBytes = 1 << 20;
+
+    private static readonly TimeSpan IntakeWindow = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan IntakePerStep = TimeSpan.FromMilliseconds(6);
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(0.7);
     private static readonly TimeSpan QuietPause = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan InUseFor = TimeSpan.FromSeconds(1);
@@ -14,6 +19,8 @@ public sealed class DiskTurns(TimeProvider clock)
     private long? _syncedAt;
     private long _loggedBytes;
     private (long Since, long LoggedBytes)? _wait;
+    private (long Since, long LoggedBytes) _window = (clock.GetTimestamp(), 0);
+    private volatile int _stepBytesMin = ShortStepBytes;
 
     /// <summary>Tells whether appends wait for uploads. Pauses would then slow the intake, and with it the uploads again.</summary>
     public Func<bool> AreUploadsAwaited { get; set; } = static () => false;
@@ -23,6 +30,9 @@ public sealed class DiskTurns(TimeProvider clock)
 
     /// <summary>The bytes that the log has synced so far.</summary>
     internal long LoggedBytes => Volatile.Read(ref _loggedBytes);
+
+    /// <summary>The shortest step. It grows with the log's intake, because short steps cost the disk half as much again for each byte.</summary>
+    internal int StepBytesMin => _stepBytesMin;
 
     /// <summary>Whether long transfers must take turns now. On Windows they never do, because its shortest pause lasts 16 ms.</summary>
     internal bool IsPacing => IsInUse() && !OperatingSystem.IsWindows() && !AreUploadsAwaited();
@@ -35,7 +45,9 @@ public sealed class DiskTurns(TimeProvider clock)
         {
             _syncedAt = now;
             Volatile.Write(ref _loggedBytes, _loggedBytes + bytes);
-            if (_wait is { } wait && (_loggedBytes >= wait.LoggedBytes || clock.GetElapsedTime(wait.Since, now) >= PauseMin))
+            MeasureIntake(now);
+            TimeSpan pause = PauseMin * _stepBytesMin / ShortStepBytes;
+            if (_wait is { } wait && (_loggedBytes >= wait.LoggedBytes || clock.GetElapsedTime(wait.Since, now) >= pause))
             {
                 _wait = null;
                 Monitor.PulseAll(_gate);
@@ -54,6 +66,16 @@ public sealed class DiskTurns(TimeProvider clock)
             {
                 _wait = null;
             }
+        }
+    }
+
+    private void MeasureIntake(long now)
+    {
+        TimeSpan age = clock.GetElapsedTime(_window.Since, now);
+        if (age >= IntakeWindow)
+        {
+            _stepBytesMin = (int)Math.Clamp((_loggedBytes - _window.LoggedBytes) * (IntakePerStep / age), ShortStepBytes, LongStepBytes);
+            _window = (now, _loggedBytes);
         }
     }
 

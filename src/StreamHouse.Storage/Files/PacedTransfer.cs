@@ -5,8 +5,6 @@ namespace StreamHouse.Storage.Files;
 /// <summary>One long read or write that takes turns with the node log. Its steps grow with the log's intake. Blocking; for one caller.</summary>
 internal sealed class PacedTransfer(DiskTurns turns)
 {
-    private const int StepBytesMin = 128 << 10;
-
     // Objects must be written faster than the log fills.
     private const double Lead = 1.2;
 
@@ -20,7 +18,7 @@ internal sealed class PacedTransfer(DiskTurns turns)
 
     /// <summary>Returns the size of the next step, which is aligned if the wanted size is. The caller prepares the step before its turn.</summary>
     public int NextStep(int wanted) =>
-        turns.IsPacing ? Math.Min(wanted, AlignedMemory.RoundDown((int)Math.Clamp(_owedBytes, StepBytesMin, int.MaxValue))) : wanted;
+        turns.IsPacing ? Math.Min(wanted, AlignedMemory.RoundDown((int)Math.Clamp(_owedBytes, turns.StepBytesMin, int.MaxValue))) : wanted;
 
     /// <summary>Blocks until a step may begin.</summary>
     public void WaitForTurn(int bytes)
@@ -31,11 +29,11 @@ internal sealed class PacedTransfer(DiskTurns turns)
         // A transfer that is a whole step behind must catch up.
         if (isPacing && _owedBytes < bytes)
         {
-            turns.WaitForTurn(_loggedBytes + (long)(StepBytesMin / Lead));
+            turns.WaitForTurn(_loggedBytes + (long)(turns.StepBytesMin / Lead));
         }
         long logged = turns.LoggedBytes;
         _owedBytes += Lead * (logged - _loggedBytes);
         _loggedBytes = logged;
-        HasIdleDisk = isPacing && _owedBytes < StepBytesMin / 4;
+        HasIdleDisk = isPacing && _owedBytes < DiskTurns.ShortStepBytes / 4;
     }
 }

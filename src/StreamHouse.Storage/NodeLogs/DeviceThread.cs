@@ -78,6 +78,7 @@ internal sealed class DeviceThread : IDisposable
     private void Run()
     {
         SyncingThread.Begin();
+        ShortTurns.Ask();
         while (true)
         {
             _queued.Wait();

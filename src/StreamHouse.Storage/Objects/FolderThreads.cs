@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts.Threading;
 using StreamHouse.Storage.Files.Systems;
 
 namespace StreamHouse.Storage.Objects;
@@ -53,6 +54,8 @@ internal sealed class FolderThreads : IDisposable
 
     private void Work()
     {
+        ShortTurns.Ask();
+
         // Only Dispose wakes a thread without a call. The queue's own wait would spin first.
         for (_queued.Wait(); _queue.TryTake(out Call? call); _queued.Wait())
         {

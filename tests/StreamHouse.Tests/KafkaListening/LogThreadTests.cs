@@ -94,5 +94,21 @@ public sealed class LogThreadTests : IAsyncLifetime
         _hasEncodedMetadata.ShouldBeFalse();
     }
 
+    [Fact]
+    public async Task The_acknowledgements_of_one_sync_leave_in_one_send()
+    {
+        var topic = await _rig.CreateTopicAsync();
+        byte[] produce = RawClient.Produce("t", EngineRig.Batch(["a"]), 1);
+        int sends = 0;
+        _onSent = () => sends++;
+        _rig.Engine.Log.BeforeWrite = _ => WaitForRequests(6);
+
+        await _client.SendAsync((byte[])[.. produce, .. produce, .. produce, .. produce, .. produce, .. Versions]);
+        await Eventually.TrueAsync(() => _rig.Engine.Status(topic).HighWatermark == 5);
+        await _rig.Engine.AppendAsync(topic, "of another producer");
+
+        sends.ShouldBeLessThanOrEqualTo(2);
+    }
+
     private void WaitForRequests(int count) => Eventually.True(() => Volatile.Read(ref _requests) >= count);
 }

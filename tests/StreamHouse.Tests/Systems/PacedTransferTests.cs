@@ -38,6 +38,21 @@ public sealed class PacedTransferTests
     }
 
     [Fact]
+    public void Steps_grow_with_a_fast_intake_of_small_frames_and_shrink_after_it()
+    {
+        DiskTurns turns = new(_clock);
+        foreach ((int frameKib, int stepKib) in new[] { (16, 128), (100, 600), (500, 1024), (4, 128) })
+        {
+            for (int i = 0; i < 100; i++)
+            {
+                _clock.Advance(TimeSpan.FromMilliseconds(1));
+                turns.NoteSync(frameKib << 10);
+            }
+            new PacedTransfer(turns).NextStep(FullStep).ShouldBe(stepKib << 10);
+        }
+    }
+
+    [Fact]
     public void Objects_take_full_steps_while_appends_wait_for_them()
     {
         DiskTurns turns = new(_clock) { AreUploadsAwaited = () => true };
