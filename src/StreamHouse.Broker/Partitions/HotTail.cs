@@ -22,7 +22,7 @@ internal sealed class HotTail(TailMemory memory)
     public long UntieredBytes { get; private set; }
 
     /// <summary>The first offset in the tail, or <see cref="long.MaxValue"/> if it is empty.</summary>
-    public long StartOffset => _count == 0 ? long.MaxValue : At(0).BaseOffset;
+    public long StartOffset { get; private set; } = long.MaxValue;
 
     /// <summary>When the oldest batch that is not in objects was added. Null if there is none.</summary>
     public long? UntieredSince => _tiered < _count ? At(_tiered).AddedAt : null;
@@ -38,6 +38,7 @@ internal sealed class HotTail(TailMemory memory)
             Grow();
         }
         _ring[(_head + _count) & (_ring.Length - 1)] = batch;
+        StartOffset = _count == 0 ? batch.BaseOffset : StartOffset;
         _count++;
         UntieredBytes += batch.Slice.Length;
         memory.CountUntiered(batch.Slice.Length);
@@ -115,6 +116,7 @@ internal sealed class HotTail(TailMemory memory)
         first = default;
         _head = (_head + 1) & (_ring.Length - 1);
         _count--;
+        StartOffset = _count == 0 ? long.MaxValue : At(0).BaseOffset;
         memory.Remove(owner);
         owner.Release();
     }

@@ -158,6 +158,7 @@ internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, F
         LogMarks marks = Marks;
         (BrokerErrorCode error, string? message) = marks.Check(request);
         PartitionFetch fetch = marks.Answer(error, message, hold, isolation: request.Isolation);
+        fetch.TailStart = Tail.StartOffset;
         belowTail = error == BrokerErrorCode.None && !TryRead(fetch, request.Offset, bytesMax, wholeFirst);
         return fetch;
     }

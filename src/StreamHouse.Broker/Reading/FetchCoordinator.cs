@@ -87,7 +87,10 @@ internal sealed class FetchCoordinator(
         }
         int wanted = BytesMaxOf(request);
         TimeSpan left = request.WaitMax - clock.GetElapsedTime(started);
-        int reserved = await budget.ReserveAsync(wanted, left < TimeSpan.Zero ? TimeSpan.Zero : left, ct);
+
+        // A response holds whole blocks, and the range of a partition seldom begins where one does.
+        int held = (int)Math.Min(2L * wanted, request.BytesMax);
+        int reserved = await budget.ReserveAsync(held, left < TimeSpan.Zero ? TimeSpan.Zero : left, ct);
         using FetchHold hold = new(reserved) { Copies = request.Partitions.Count > ObjectRounds.NarrowPartitionsMax ? Buffers : null };
         try
         {

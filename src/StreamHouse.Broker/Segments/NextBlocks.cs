@@ -20,6 +20,9 @@ internal sealed class NextBlocks(SegmentCache cache, SegmentRow row, long from, 
     /// <summary>See <see cref="PartitionFetch.IsScattered"/>.</summary>
     public bool IsScattered { get; init; }
 
+    /// <summary>See <see cref="PartitionFetch.TailStart"/>. A fetch that begins there needs no object.</summary>
+    public long TailStart { get; init; } = long.MaxValue;
+
     /// <summary>Includes the following slices, for a fetch that is like the last one.</summary>
     /// <param name="manifest">Has their rows, if they are cached.</param>
     /// <param name="bytesMax">The last fetch's limit for the partition.</param>
@@ -60,7 +63,7 @@ internal sealed class NextBlocks(SegmentCache cache, SegmentRow row, long from, 
 
     // A small slice costs a whole block, which pays only if the reader also wants its neighbours.
     private SegmentRow? FindAfter(SegmentRow last, int slices) =>
-        _manifest?.FindCached(last.Partition, last.EndOffset) is { } next
+        last.EndOffset < TailStart && _manifest?.FindCached(last.Partition, last.EndOffset) is { } next
         && (slices < _smallSlicesMax || Math.Min(last.Length, next.Length) >= cache.BlockBytes / 2) ? next : null;
 
     // Returns the bytes that are left for the next slice.

@@ -38,8 +38,20 @@ internal sealed class SegmentBlock(SegmentSource source, long start, int length)
     /// <summary>Number of <see cref="SegmentCache.DropIdle"/> calls before the last use.</summary>
     public int LastRound { get; set; }
 
+    /// <summary>Number of loads that the cache had begun before the last use.</summary>
+    public long LastLoad { get; set; }
+
     /// <summary>Number of callers that wait for the block. Each receives a reference once it is loaded.</summary>
     public int Waiters { get; private set; }
+
+    /// <summary>Whether the block has left the cache. Readers may still hold it.</summary>
+    public bool IsEvicted { get; set; }
+
+    /// <summary>How many of its bytes responses have taken.</summary>
+    public int SentBytes { get; set; }
+
+    /// <summary>Its place among the <see cref="SpentBlocks"/>, or null.</summary>
+    public LinkedListNode<SegmentBlock>? Spent { get; set; }
 
     public SegmentBlock? Newer { get; set; }
 

@@ -27,8 +27,10 @@ public sealed class SegmentCache : IDisposable
     private readonly Dictionary<(Guid Object, bool IsNarrow, long Start), SegmentBlock> _blocks = [];
     private readonly Queue<SegmentBlock> _waiting = new();
     private readonly SegmentBlockList _recency = new();
+    private readonly SpentBlocks _spent;
     private readonly CancellationTokenSource _stopping = new();
     private long _bytes;
+    private long _loadsBegun;
     private int _round;
     private int _loads;
     private int _readAheads;
@@ -52,6 +54,7 @@ public sealed class SegmentCache : IDisposable
         long capacity = options.BytesMax / options.BlockBytes;
         _loadsMax = (int)Math.Min(options.LoadsInFlightMax, capacity / 2);
         _readAheadMax = (int)Math.Min(options.ReadAheadBlocks, capacity / 4);
+        _spent = new SpentBlocks((int)capacity, IdleRounds);
     }
 
     /// <summary>Memory held by cached and loading blocks, in bytes.</summary>
@@ -163,8 +166,8 @@ public sealed class SegmentCache : IDisposable
     {
         lock (_lock)
         {
-            if (StartOf(source, from) > StartOf(source, begin)
-                && !_blocks.ContainsKey((source.Id, source.IsNarrow, StartOf(source, from) - BlockBytesOf(source))))
+            long before = StartOf(source, from) - BlockBytesOf(source);
+            if (before >= StartOf(source, begin) && !_blocks.ContainsKey((source.Id, source.IsNarrow, before)) && !_spent.WasTaken(source.Id, before))
             {
                 return;
             }
@@ -222,6 +225,22 @@ public sealed class SegmentCache : IDisposable
         return at >= end;
     }
 
+    /// <summary>Notes that a response has taken bytes of a block. Those of a bucket are never spent, because it charges for each request.</summary>
+    internal void NoteSent(SegmentBlock block, int bytes)
+    {
+        if (!IsLocal || block.Source.IsNarrow)
+        {
+            return;
+        }
+        lock (_lock)
+        {
+            if (!block.IsEvicted)
+            {
+                _spent.NoteSent(block, bytes);
+            }
+        }
+    }
+
     /// <summary>Drops the blocks between two positions because their bytes are damaged. The next read loads them from the store again.</summary>
     internal void Drop(in SegmentSource source, long from, long to)
     {
@@ -244,6 +263,7 @@ public sealed class SegmentCache : IDisposable
         lock (_lock)
         {
             _round++;
+            _spent.EndRound();
             while (_recency.Oldest is { } oldest && oldest.LastRound < _round - IdleRounds)
             {
                 Evict(oldest);
@@ -312,6 +332,7 @@ public sealed class SegmentCache : IDisposable
         while (next is not null)
         {
             block = next;
+            EvictSpent(block);
             SharedBuffer buffer = _pool.Rent(block.Length);
             MakeRoom(buffer.Capacity);
             BrokerException? failure = null;
@@ -381,6 +402,26 @@ public sealed class SegmentCache : IDisposable
         }
     }
 
+    private void EvictSpent(SegmentBlock loading)
+    {
+        lock (_lock)
+        {
+            _spent.NoteLoad(loading);
+            _loadsBegun++;
+            if (_spent.Take() is not { } spent)
+            {
+                return;
+            }
+            Evict(spent);
+
+            // The cache does not fill now. So blocks whose reader has left would stay, and use up the room for reading ahead.
+            if (_recency.Oldest is { } oldest && (_loadsBegun - oldest.LastLoad) * BlockBytes > 2 * BytesMax)
+            {
+                Evict(oldest);
+            }
+        }
+    }
+
     private void MakeRoom(int bytes)
     {
         lock (_lock)
@@ -408,6 +449,8 @@ public sealed class SegmentCache : IDisposable
         _recency.Remove(block);
         _blocks.Remove((block.Source.Id, block.Source.IsNarrow, block.Start));
         ClearReadAhead(block);
+        _spent.NoteEviction(block);
+        block.IsEvicted = true;
         _bytes -= block.Buffer!.Capacity;
         block.Buffer.Release();
     }
@@ -421,7 +464,7 @@ public sealed class SegmentCache : IDisposable
 
     private void AddNewest(SegmentBlock block)
     {
-        block.LastRound = _round;
+        (block.LastRound, block.LastLoad) = (_round, _loadsBegun);
         _recency.AddNewest(block);
     }
 

@@ -176,6 +176,7 @@ internal sealed class SegmentCursor : IDisposable
             }
             MarkVerified(block, from);
             BufferSlice stored = new(block.Buffer!, (int)(start - block.Start), (int)(end - start));
+            _cache.NoteSent(block, stored.Length);
             if (_referenced is null)
             {
                 stored.Owner.Retain();

@@ -94,7 +94,7 @@ public sealed class SegmentReader
         {
             _positions.Remember(row, cursor.Entry);
         }
-        NextBlocks next = new(_cache, row, first, cursor.Entry) { IsScattered = target.IsScattered };
+        NextBlocks next = new(_cache, row, first, cursor.Entry) { IsScattered = target.IsScattered, TailStart = target.TailStart };
         target.Next = next;
         if (!_cache.IsLocal)
         {

@@ -148,6 +148,9 @@ public sealed class PartitionFetch
     /// <summary>The read returns no records from this offset on.</summary>
     internal long ReadEnd { get; init; } = long.MaxValue;
 
+    /// <summary>The records from this offset on were in memory when the read began.</summary>
+    internal long TailStart { get; set; } = long.MaxValue;
+
     /// <summary>The next offset to assign. At or above <see cref="HighWatermark"/>.</summary>
     public long LogEndOffset { get; set; } = -1;
 

@@ -71,6 +71,32 @@ public sealed class FolderReadTests
         await OneThread.UntilAsync(() => rig.Broker.Engine.Core.Cache.Bytes == 2 << 20);
     });
 
+    [Fact]
+    public void An_object_whose_records_the_tail_has_is_not_prepared() => OneThread.Simulate(async () =>
+    {
+        await using EngineRig rig = await EngineRig.StartAsync();
+        TopicDescription topic = await FillAsync(rig, partitions: 1, valueBytes: 600_000);
+        await rig.AppendAsync(topic, new string('b', 600_000));
+        await rig.TierAsync(topic);
+
+        (await rig.FetchAsync(topic, 0, bytesMax: 1000, ct: TestContext.Current.CancellationToken)).Dispose();
+
+        rig.Broker.Engine.Core.Cache.Bytes.ShouldBe(1 << 20);
+    });
+
+    [Fact]
+    public void Each_partition_is_served_although_its_range_lies_in_two_blocks() => OneThread.Simulate(async () =>
+    {
+        await using EngineRig rig = await EngineRig.StartAsync();
+        TopicDescription topic = await FillAsync(rig, partitions: 8, valueBytes: 1_000_000);
+        FetchPartition[] apart = [.. Enumerable.Range(0, 4).Select(p => new FetchPartition(new(topic.Id, (2 * p) + 1), 0, 1 << 20))];
+
+        using FetchResult result = await rig.Broker.Partitions.FetchAsync(
+            new FetchRequest(apart, 1, 50 << 20, TimeSpan.FromMinutes(1)) { Budget = new CountingBudget() }, TestContext.Current.CancellationToken);
+
+        result.Partitions.ShouldAllBe(partition => partition.Bytes > 0);
+    });
+
     private static async Task<TopicDescription> FillAsync(EngineRig rig, int partitions, int valueBytes)
     {
         TopicDescription topic = await rig.CreateTopicAsync(partitions: partitions);

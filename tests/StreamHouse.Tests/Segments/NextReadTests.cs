@@ -50,6 +50,47 @@ public sealed class NextReadTests
         (world.Memory.Reads - before).ShouldBe(furtherLoads);
     }
 
+    [Theory]
+    [InlineData(true, 1, 2, 16)]
+    [InlineData(true, 2, 17, 0)]
+    [InlineData(false, 1, 17, 0)]
+    public async Task Only_a_lone_reader_of_a_folder_reuses_the_memory_of_sent_blocks(bool isLocal, int passes, int blocksMax, int loadsAgainMax)
+    {
+        using SegmentWorld world = new(Options with { BytesMax = 32 * BlockBytes });
+        world.Memory.IsLocal = isLocal;
+        SegmentRow row = await PutAsync(world, 1, batches: 1000);
+        for (int i = 0; i < passes; i++)
+        {
+            await ReadInStepsAsync(world, row);
+        }
+        int before = world.Memory.Reads;
+        world.Cache.Bytes.ShouldBeLessThanOrEqualTo(blocksMax * BlockBytes);
+
+        await ReadInStepsAsync(world, row);
+
+        (world.Memory.Reads - before).ShouldBeLessThanOrEqualTo(loadsAgainMax);
+    }
+
+    [Fact]
+    public async Task Blocks_whose_reader_has_left_do_not_end_the_reading_ahead_of_a_lone_reader()
+    {
+        using SegmentWorld world = new(Options with { BytesMax = 8 * BlockBytes });
+        world.Memory.IsLocal = true;
+        world.Cache.TryReadAhead(await PutAsync(world, 1, batches: 500), long.MaxValue, isScattered: false).ShouldBeFalse();
+
+        await ReadInStepsAsync(world, await PutAsync(world, 2, batches: 2000));
+
+        world.Reader.TryReadAhead(await PutAsync(world, 3, batches: 1)).ShouldBeTrue();
+    }
+
+    private static async Task ReadInStepsAsync(SegmentWorld world, SegmentRow row)
+    {
+        for (long offset = 0; offset < row.EndOffset;)
+        {
+            (_, offset) = await world.ReadAsync(row, offset, BlockBytes / 2);
+        }
+    }
+
     private static byte[] BatchAt(long offset) => Batch(offset, 1, 0, valueBytes: 1000);
 
     private static async Task<SegmentRow> PutAsync(SegmentWorld world, int number, int batches) =>
