@@ -31,4 +31,4 @@ def bare(tools: Path, checkout: Path) -> Rows:
             overlapped, _ = bare_rates(tools, 2, settings)
             yield f"bare.c writes {name}, times the server's rate", bare_write / write
             yield f"bare.c writes {name} with two frames at once, times the server's rate", overlapped / write
-            yield f"bare.c reads {name} from memory, times the server's rate", bare_read / read
+            yield f"bare.c reads {name}, times the server's rate", bare_read / read

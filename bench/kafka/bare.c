@@ -1,6 +1,7 @@
 /* The least that a server must do for kload, if it syncs a log and then writes objects. It checks nothing, and has no offsets or metadata.
  *   bare FOLDER WRITERS
  * Each writer syncs the requests that wait, so two of them overlap their frames. Fetches get copies of the last batch from memory.
+ * For each byte of them beyond a tail, it also reads one of its objects from the disk, and adds it up in place of a checksum.
  * It serves one kload with one producer at a time, and needs direct I/O. It prints its port, and runs until it is killed. */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -16,6 +17,7 @@
 
 enum { MIB = 1 << 20, PAGE = 4096, HUGE_PAGE = 2 * MIB, LOG_BYTES = 64 * MIB, OBJECT_BYTES = 32 * MIB };
 enum { SLOTS = 8, REQUEST_BYTES_MAX = 2 * MIB, PARTITIONS_MAX = 6, ACKNOWLEDGEMENT_BYTES = 18 };
+enum { TAIL_BLOCKS = 48, AHEAD_BLOCKS = 24 };
 enum { PRODUCE = 0, FETCH = 1, METADATA = 3, CREATE_TOPICS = 19 };
 
 /* Where a request's body begins, after the client id "kload". */
@@ -29,10 +31,12 @@ typedef struct {
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t has_requests = PTHREAD_COND_INITIALIZER, has_logged = PTHREAD_COND_INITIALIZER;
+static pthread_cond_t has_read = PTHREAD_COND_INITIALIZER, has_summed = PTHREAD_COND_INITIALIZER;
 static slot_t slots[SLOTS];
-static long received, taken, answered, position, logged;
+static long received, taken, answered, position, logged, blocks_sent, blocks_read, blocks_summed;
+static volatile uint64_t total;
 static int log_file, producer, port, partitions;
-static uint8_t *response;
+static uint8_t *response, *blocks;
 
 static void check(int ok, const char *doing)
 {
@@ -135,6 +139,49 @@ static void *write_objects(void *unused)
     return unused;
 }
 
+static void *read_objects(void *unused)
+{
+    for (long at = 0;;) {
+        char name[32];
+        sprintf(name, "%ld", at);
+        int file = open(name, O_RDONLY | O_DIRECT);
+        check(file >= 0, "open an object");
+        for (long end = at + OBJECT_BYTES; at < end; at += MIB) {
+            check(read(file, blocks + blocks_read % AHEAD_BLOCKS * MIB, MIB) == MIB, "read an object");
+            pthread_mutex_lock(&lock);
+            blocks_read++;
+            pthread_cond_signal(&has_read);
+            while (blocks_read - blocks_summed == AHEAD_BLOCKS || blocks_read >= logged / MIB - TAIL_BLOCKS)
+                pthread_cond_wait(&has_summed, &lock);
+            pthread_mutex_unlock(&lock);
+        }
+        close(file);
+    }
+    return unused;
+}
+
+/* Runs while the client checks the last response. One word of each cache line counts. */
+static void sum_next_blocks(void)
+{
+    if (blocks_sent == 0)
+        start(read_objects, 0);
+    blocks_sent += partitions;
+    pthread_mutex_lock(&lock);
+    for (; blocks_summed < blocks_sent && blocks_summed < logged / MIB - TAIL_BLOCKS; blocks_summed++) {
+        while (blocks_read == blocks_summed)
+            pthread_cond_wait(&has_read, &lock);
+        pthread_mutex_unlock(&lock);
+        const uint64_t *words = (uint64_t *)(blocks + blocks_summed % AHEAD_BLOCKS * MIB);
+        uint64_t sum = 0;
+        for (size_t i = 0; i < MIB / sizeof *words; i += 8)
+            sum += words[i];
+        total += sum;
+        pthread_mutex_lock(&lock);
+    }
+    pthread_mutex_unlock(&lock);
+    pthread_cond_signal(&has_summed);
+}
+
 /* Only a connection's first fetch copies the batches. The others change their offsets. */
 static uint8_t *answer_fetch(const uint8_t *request, uint8_t *out, int is_first)
 {
@@ -176,6 +223,8 @@ static void answer(int link, const uint8_t *request, int is_first)
     out = key == FETCH ? answer_fetch(request, out, is_first) : key == METADATA ? answer_metadata(out) : put(out, 16, 0);
     put(response, 4, out - response - 4);
     send(link, response, out - response, MSG_NOSIGNAL);
+    if (key == FETCH)
+        sum_next_blocks();
 }
 
 static void *serve(void *argument)
@@ -209,6 +258,7 @@ int main(int argc, char **argv)
     }
     check(chdir(argv[1]) == 0, argv[1]);
     response = allocate(PARTITIONS_MAX * MIB + HUGE_PAGE);
+    blocks = allocate(AHEAD_BLOCKS * MIB);
     for (int i = 0; i < SLOTS; i++)
         slots[i].bytes = allocate(REQUEST_BYTES_MAX);
 
