@@ -49,6 +49,7 @@ internal static class GrpcApi
                 listen.Protocols = HttpProtocols.Http2;
                 listen.UseLimits();
                 listen.Use(listen.ApplicationServices.GetRequiredService<ConnectionBuffers>().ServeAsync);
+                listen.Use(listen.ApplicationServices.GetRequiredService<LaneTickets>().ServeAsync);
             });
             Apply(options, kestrel.Limits);
         });
@@ -83,6 +84,7 @@ internal static class GrpcApi
         services.AddSingleton<ConnectionBuffers>();
         services.AddSingleton<IStartupFilter, CallCounting>();
         services.AddSingleton<DecodedRequests>();
+        services.AddSingleton<LaneTickets>();
         services.AddSingleton<ResponseMemory>();
         services.AddSingleton<ErrorInterceptor>();
         // The health service checks readiness as /health/ready does, with the same settings.

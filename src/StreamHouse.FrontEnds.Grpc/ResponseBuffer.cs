@@ -10,11 +10,11 @@ internal sealed class ResponseBuffer<T>
     private readonly PipeWriter _output;
     private readonly CancellationToken _cancelled;
 
-    public ResponseBuffer(IServerStreamWriter<T> responses, ServerCallContext context)
+    public ResponseBuffer(IServerStreamWriter<T> responses, ServerCallContext context, PipeWriter? output = null)
     {
         _responses = responses;
         _responses.WriteOptions = new WriteOptions(WriteFlags.BufferHint);
-        _output = context.GetHttpContext().Response.BodyWriter;
+        _output = output ?? context.GetHttpContext().Response.BodyWriter;
         _cancelled = context.CancellationToken;
     }
 

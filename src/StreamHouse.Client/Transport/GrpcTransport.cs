@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net;
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Grpc.Core;
@@ -33,7 +34,13 @@ internal sealed class GrpcTransport : IClientTransport
         _log = log;
         _channels = [.. Enumerable.Range(0, options.ConnectionsPerAddress).Select(_ => Connect(address, options, clock, tls))];
         _servers = Array.ConvertAll(_channels, channel => channel.CreateCallInvoker());
+        Uri server = new(address);
+        bool isPlain = server.Scheme == Uri.UriSchemeHttp && tls is null && options.ConnectCallback is null;
+        LaneAddress = isPlain ? new DnsEndPoint(server.IdnHost, server.Port) : null;
     }
+
+    /// <summary>Where a <see cref="ProduceLane"/> connects. Null with TLS or the application's own connections, and after a lane was refused.</summary>
+    public DnsEndPoint? LaneAddress { get; set; }
 
     public async Task<TResponse> CallAsync<TRequest, TResponse>(
         Method<TRequest, TResponse> method, TRequest request, TimeSpan timeout, CancellationToken ct)

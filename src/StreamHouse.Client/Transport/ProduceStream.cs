@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Threading.Channels;
-using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using StreamHouse.Client.Async;
@@ -12,15 +11,15 @@ namespace StreamHouse.Client.Transport;
 /// <summary>
 /// One <c>ProduceStream</c> call. It starts with the first batch and ends when it breaks or stays idle for a while. Responses come in request order.
 /// </summary>
-internal sealed class ProduceStream(GrpcTransport transport, string topic, TimeProvider clock, ILogger log) : IAsyncDisposable
+internal sealed partial class ProduceStream(GrpcTransport transport, string topic, TimeProvider clock, ILogger log) : IAsyncDisposable
 {
     private static readonly TimeSpan WatchInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan IdleMax = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
-    private readonly Channel<Pending> _outgoing = Channel.CreateUnbounded<Pending>(new() { SingleReader = true });
-    private readonly Queue<Pending> _pending = new();
-    private readonly Queue<Pending> _held = new();
+    private readonly Channel<PendingBatch> _outgoing = Channel.CreateUnbounded<PendingBatch>(new() { SingleReader = true });
+    private readonly Queue<PendingBatch> _pending = new();
+    private readonly Queue<PendingBatch> _held = new();
     private readonly CancellationTokenSource _cut = new();
     private readonly TaskCompletionSource _finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private StreamHouseException? _cutReason;
@@ -37,7 +36,7 @@ internal sealed class ProduceStream(GrpcTransport transport, string topic, TimeP
     /// <summary>Sends a batch. Returns null if the stream has ended.</summary>
     public Task<ProduceOutcome>? TrySend(in ProduceCall call)
     {
-        Pending pending;
+        PendingBatch pending;
         lock (_gate)
         {
             if (_isEnded)
@@ -45,7 +44,7 @@ internal sealed class ProduceStream(GrpcTransport transport, string topic, TimeP
                 return null;
             }
             _lastUsedAt = clock.GetTimestamp();
-            pending = new Pending(++_correlation, call, _lastUsedAt);
+            pending = new PendingBatch(++_correlation, call, _lastUsedAt);
             _pending.Enqueue(pending);
             _held.Enqueue(pending);
         }
@@ -62,11 +61,18 @@ internal sealed class ProduceStream(GrpcTransport transport, string topic, TimeP
         // Write under the lock, because the server responds in the order on the wire.
         lock (_gate)
         {
-            while (_held.TryDequeue(out Pending? next))
+            while (_held.TryDequeue(out PendingBatch? next))
             {
+                if (_lane is not null)
+                {
+                    _lane.Add(next);
+                    continue;
+                }
+                _lastOnCall = next.Answer.Task;
                 _outgoing.Writer.TryWrite(next);
             }
         }
+        _lane?.Send();
     }
 
     /// <summary>Ends the call. Batches without a response fail.</summary>
@@ -87,10 +93,10 @@ internal sealed class ProduceStream(GrpcTransport transport, string topic, TimeP
         StreamHouseException error;
         try
         {
-            CallOptions options = new(cancellationToken: _cut.Token);
+            CallOptions options = new(transport.LaneAddress is null ? null : new Metadata { { LaneFormat.Header, "1" } }, null, _cut.Token);
             call = transport.NextServer().AsyncDuplexStreamingCall(ProducerService.ProduceStream, null, options);
             writing = WriteAsync(call.RequestStream);
-            error = await ReadAsync(call.ResponseStream).OffContext();
+            error = await ReadAsync(call).OffContext();
         }
         catch (Exception e) when (ErrorMapping.IsOfCall(e))
         {
@@ -111,7 +117,9 @@ internal sealed class ProduceStream(GrpcTransport transport, string topic, TimeP
         }
         transport.Forget(topic, this);
         _outgoing.Writer.TryComplete();
+        await AwaitLastResponsesAsync().OffContext();
         _cut.Cancel();
+        await CloseLaneAsync().OffContext();
         await writing.OffContext();
         await watching.OffContext();
         call?.Dispose();
@@ -127,11 +135,15 @@ internal sealed class ProduceStream(GrpcTransport transport, string topic, TimeP
         {
             while (await _outgoing.Reader.WaitToReadAsync(_cut.Token).OffContext())
             {
-                while (_outgoing.Reader.TryRead(out Pending? next))
+                while (_outgoing.Reader.TryRead(out PendingBatch? next))
                 {
                     next.IsWritten = true;
                     await GatheringStream.WriteAsync(requests, next.ToRequest(), hasMore: HasOutgoing).OffContext();
                 }
+            }
+            if (_lane is not null)
+            {
+                await requests.CompleteAsync().OffContext();
             }
         }
         catch (Exception e) when (e is RpcException or OperationCanceledException or IOException or HttpRequestException)
@@ -147,25 +159,39 @@ internal sealed class ProduceStream(GrpcTransport transport, string topic, TimeP
     private StreamHouseException Unexpected(Exception e) => UnexpectedErrors.Report(log, $"sending to {topic}", e, isOutcomeUnknown: true);
 
     /// <returns>Why the stream ended without a failure.</returns>
-    private async Task<StreamHouseException> ReadAsync(IAsyncStreamReader<ProduceStreamResponse> responses)
+    private async Task<StreamHouseException> ReadAsync(AsyncDuplexStreamingCall<ProduceStreamRequest, ProduceStreamResponse> call)
     {
+        IAsyncStreamReader<ProduceStreamResponse> responses = call.ResponseStream;
         while (await responses.MoveNext(CancellationToken.None).OffContext())
         {
-            ProduceStreamResponse reply = responses.Current;
-            Pending? answered;
-            lock (_gate)
+            if (TryAnswer(responses.Current) is { } error)
             {
-                _pending.TryPeek(out answered);
-                if (answered is null || answered.Correlation != reply.Correlation)
-                {
-                    return new StreamHouseException(
-                        StreamHouseErrorCode.Protocol, $"The server responded to request {reply.Correlation} out of order.", true, true);
-                }
-                _pending.Dequeue();
+                return error;
             }
-            answered.Answer.SetResult(OutcomeOf(reply));
+            if (IsTimeForLane(responses.Current.Correlation))
+            {
+                StartLane(await call.ResponseHeadersAsync.OffContext());
+            }
         }
         return new StreamHouseException(StreamHouseErrorCode.Unavailable, "The server ended the stream.", true, true);
+    }
+
+    /// <returns>Null, or why the stream must end.</returns>
+    private StreamHouseException? TryAnswer(ProduceStreamResponse reply)
+    {
+        PendingBatch? answered;
+        lock (_gate)
+        {
+            _pending.TryPeek(out answered);
+            if (answered is null || answered.Correlation != reply.Correlation)
+            {
+                return new StreamHouseException(
+                    StreamHouseErrorCode.Protocol, $"The server responded to request {reply.Correlation} out of order.", true, true);
+            }
+            _pending.Dequeue();
+        }
+        answered.Answer.SetResult(OutcomeOf(reply));
+        return null;
     }
 
     private static ProduceOutcome OutcomeOf(ProduceStreamResponse reply) => reply.OutcomeCase switch
@@ -188,7 +214,7 @@ internal sealed class ProduceStream(GrpcTransport transport, string topic, TimeP
                 StreamHouseException? reason = null;
                 lock (_gate)
                 {
-                    if (_pending.TryPeek(out Pending? oldest))
+                    if (_pending.TryPeek(out PendingBatch? oldest))
                     {
                         if (clock.GetElapsedTime(oldest.SentAt) >= oldest.Call.Timeout)
                         {
@@ -232,7 +258,7 @@ internal sealed class ProduceStream(GrpcTransport transport, string topic, TimeP
     {
         while (true)
         {
-            Pending? pending;
+            PendingBatch? pending;
             lock (_gate)
             {
                 if (!_pending.TryDequeue(out pending))
@@ -245,31 +271,5 @@ internal sealed class ProduceStream(GrpcTransport transport, string topic, TimeP
                     ? error
                     : new StreamHouseException(error.Code, error.Message, error.IsRetriable, isOutcomeUnknown: false, error)));
         }
-    }
-
-    private sealed class Pending(ulong correlation, in ProduceCall call, long sentAt)
-    {
-        public ulong Correlation => correlation;
-
-        public ProduceCall Call { get; } = call;
-
-        public long SentAt => sentAt;
-
-        /// <summary>Whether the batch may have been sent, even partly.</summary>
-        public bool IsWritten { get; set; }
-
-        /// <summary>Continuations run on the reading loop: the partition's producer is quick and needs the responses in order.</summary>
-        public TaskCompletionSource<ProduceOutcome> Answer { get; } = new();
-
-        /// <summary>Creates the message. It refers to the batch's memory.</summary>
-        public ProduceStreamRequest ToRequest() => new()
-        {
-            Correlation = correlation,
-            Request = new ProduceRequest
-            {
-                Topic = Call.Topic, Partition = Call.Partition, Acks = Call.Acks, Batch = UnsafeByteOperations.UnsafeWrap(Call.Batch),
-                TransactionalId = Call.TransactionalId ?? "",
-            },
-        };
     }
 }

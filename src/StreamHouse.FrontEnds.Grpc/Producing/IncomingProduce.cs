@@ -39,6 +39,26 @@ internal sealed record IncomingProduce(ProduceRequest Message, BufferSlice? Batc
         return new IncomingProduce(message, new BufferSlice(buffer, 0, message.Batch.Length));
     }
 
+    /// <summary>Decodes a request of ProduceStream. Its batch stays in place, and gets a reference of its own.</summary>
+    public static IncomingProduce Decode(BufferSlice encoded)
+    {
+        if (encoded.Length > UncountedBytesMax)
+        {
+            ThrowIfTooMany(ProduceStreamRequest.Descriptor, encoded.Span);
+        }
+        ProduceStreamRequest envelope = new();
+        ProduceRequest message = new();
+        BufferSlice? batch = null;
+        if (LargeField.MergeOthers(envelope, ProduceStreamRequest.RequestFieldNumber, encoded.Span) is { } request)
+        {
+            encoded = encoded.Slice(request.Start.Value, request.End.Value - request.Start.Value);
+            batch = LargeField.MergeOthers(message, ProduceRequest.BatchFieldNumber, encoded.Span) is { } bytes
+                ? encoded.Slice(bytes.Start.Value, bytes.End.Value - bytes.Start.Value) : null;
+        }
+        batch?.Owner.Retain();
+        return new IncomingProduce(message, batch, envelope.Correlation);
+    }
+
     /// <inheritdoc/>
     public void Dispose() => Batch?.Owner.Release();
 
@@ -72,32 +92,15 @@ internal sealed record IncomingProduce(ProduceRequest Message, BufferSlice? Batc
 
     private static IncomingProduce Read(DeserializationContext context, BufferPool buffers)
     {
-        SharedBuffer buffer = buffers.Rent(context.PayloadLength);
-        BufferSlice? batch = null;
+        BufferSlice encoded = new(buffers.Rent(context.PayloadLength), 0, context.PayloadLength);
         try
         {
-            BufferSlice encoded = new(buffer, 0, context.PayloadLength);
             context.PayloadAsReadOnlySequence().CopyTo(encoded.Span);
-            if (encoded.Length > UncountedBytesMax)
-            {
-                ThrowIfTooMany(ProduceStreamRequest.Descriptor, encoded.Span);
-            }
-            ProduceStreamRequest envelope = new();
-            ProduceRequest message = new();
-            if (LargeField.MergeOthers(envelope, ProduceStreamRequest.RequestFieldNumber, encoded.Span) is { } request)
-            {
-                encoded = encoded.Slice(request.Start.Value, request.End.Value - request.Start.Value);
-                batch = LargeField.MergeOthers(message, ProduceRequest.BatchFieldNumber, encoded.Span) is { } bytes
-                    ? encoded.Slice(bytes.Start.Value, bytes.End.Value - bytes.Start.Value) : null;
-            }
-            return new IncomingProduce(message, batch, envelope.Correlation);
+            return Decode(encoded);
         }
         finally
         {
-            if (batch is null)
-            {
-                buffer.Release();
-            }
+            encoded.Owner.Release();
         }
     }
 }

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Threading;
 using StreamHouse.FrontEnds.Grpc.Errors;
 using StreamHouse.FrontEnds.Grpc.Limits;
 using StreamHouse.Rpc.V1;
@@ -22,12 +23,18 @@ internal sealed class ProduceStream(
 {
     private const int FlushBytes = 32 * 1024;
 
+    // All producers wait for the node log's thread.
+    private const int AnswersInTurnMax = 64;
+
     /// <summary>How long a topic that was just looked up is not looked up again.</summary>
     private static readonly TimeSpan UnknownFor = TimeSpan.FromSeconds(1);
 
     private readonly PendingAnswers _pending = new(options.StreamRequestsMax, options.StreamBytesMax);
     private (string, Guid) _unknown;
     private long _unknownSince;
+
+    /// <summary>Whether the thread that has synced a batch sends its response. That pays only if a flush reaches the socket itself.</summary>
+    public bool AnswersAfterSync { get; init; }
 
     /// <summary>Serves the stream until the client has sent its last request and received all answers.</summary>
     /// <exception cref="RpcException">UNAVAILABLE if the server stops. Requests that were read are answered first.</exception>
@@ -106,6 +113,7 @@ internal sealed class ProduceStream(
 
     private async Task AnswerAsync()
     {
+        int inTurn = 0;
         try
         {
             while (await _pending.WaitForAnswerAsync())
@@ -117,6 +125,15 @@ internal sealed class ProduceStream(
                     {
                         await responses.FlushAsync();
                     }
+                    if (AnswersAfterSync && !answer.Append.IsCompleted)
+                    {
+                        await new AfterSync(answer.Append);
+                        inTurn = 0;
+                    }
+                    else if (++inTurn > AnswersInTurnMax)
+                    {
+                        await SharedThread.LeaveAsync();
+                    }
                     await responses.AddAsync(ResponseOf(answer, await answer.Append));
                     _pending.Answered(answer);
                 }
@@ -125,6 +142,7 @@ internal sealed class ProduceStream(
         }
         finally
         {
+            await SharedThread.LeaveAsync();
             _pending.Abandon();
         }
     }

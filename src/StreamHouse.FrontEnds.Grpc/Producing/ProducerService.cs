@@ -21,8 +21,8 @@ namespace StreamHouse.FrontEnds.Grpc.Producing;
 /// </summary>
 [BindServiceMethod(typeof(Rpc.V1.ProducerService), "")]
 internal sealed class ProducerService(
-    IBroker broker, FrontEndMetrics metrics, TimeProvider clock, ProduceOptions options, DecodedRequests decoded, IHostApplicationLifetime lifetime)
-    : IServiceMethodProvider<ProducerService>
+    IBroker broker, FrontEndMetrics metrics, TimeProvider clock, ProduceOptions options, DecodedRequests decoded, IHostApplicationLifetime lifetime,
+    GrpcOptions limits, LaneTickets lanes) : IServiceMethodProvider<ProducerService>
 {
     /// <inheritdoc/>
     public void OnServiceMethodDiscovery(ServiceMethodProviderContext<ProducerService> context)
@@ -80,14 +80,29 @@ internal sealed class ProducerService(
         metrics.ConnectionOpened(FrontEnd.Grpc);
         try
         {
+            using LaneTickets.Ticket? ticket = lanes.Issue(context.GetHttpContext());
+
             // A client may wait for the headers before it sends its first request.
-            await context.WriteResponseHeadersAsync(Metadata.Empty);
-            await new ProduceStream(broker, metrics, clock, options, decoded, context.GetHttpContext(), requests, new(responses, context))
-                .RunAsync(lifetime.ApplicationStopping);
+            await context.WriteResponseHeadersAsync(ticket is null ? Metadata.Empty : new Metadata { { LaneFormat.Header, ticket.Id } });
+            await ServeAsync(requests, new(responses, context), context);
+
+            // The lane's requests follow the last one of the call itself.
+            if (ticket is not null && await ticket.TakeLaneAsync() is { } lane)
+            {
+                await using CancellationTokenRegistration cut = context.CancellationToken.Register(lane.Abort);
+                await using LaneMessages messages = new(lane, broker.Buffers, limits.RequestMessageBytesMax);
+                await ServeAsync(messages, new(messages, context, messages.Output), context);
+            }
         }
         finally
         {
             metrics.ConnectionClosed(FrontEnd.Grpc);
         }
     }
+
+    private Task ServeAsync(IAsyncStreamReader<IncomingProduce> requests, ResponseBuffer<ProduceStreamResponse> responses, ServerCallContext context) =>
+        new ProduceStream(broker, metrics, clock, options, decoded, context.GetHttpContext(), requests, responses)
+        {
+            AnswersAfterSync = requests is LaneMessages,
+        }.RunAsync(lifetime.ApplicationStopping);
 }
