@@ -39,6 +39,9 @@ internal sealed class ProduceLane : IDisposable
 
     private ProduceLane(CancellationToken cut) => _cut = cut.Register(_socket.Dispose);
 
+    /// <summary>Gets an unexpected error of a send, before the lane closes.</summary>
+    public Action<Exception>? Failed { get; set; }
+
     public static bool IsOfConnection(Exception e) => e is SocketException or IOException or ObjectDisposedException or OperationCanceledException;
 
     /// <summary>Connects, and blocks until the server accepts the ticket. Returns null if it does not.</summary>
@@ -53,9 +56,9 @@ internal sealed class ProduceLane : IDisposable
                 return lane;
             }
         }
-        catch (Exception e) when (IsOfConnection(e))
+        catch (Exception)
         {
-            // The stream stays on its call.
+            // Whatever the cause, the stream stays on its call.
         }
         lane?.Dispose();
         return null;
@@ -139,6 +142,11 @@ internal sealed class ProduceLane : IDisposable
         catch (Exception e) when (IsOfConnection(e))
         {
             // The receiving thread reports the failure. No later bytes follow the lost ones, because this keeps its role.
+        }
+        catch (Exception e)
+        {
+            Failed?.Invoke(e);
+            _socket.Dispose();
         }
     }
 

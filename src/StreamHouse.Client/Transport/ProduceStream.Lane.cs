@@ -15,7 +15,6 @@ internal sealed partial class ProduceStream
     private const int LanesOfProcessMax = 8;
 
     private static readonly TimeSpan BusyWithin = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan LastResponsesWait = TimeSpan.FromSeconds(1);
     private static int _lanesOfProcess;
 
     private volatile ProduceLane? _lane;
@@ -79,6 +78,7 @@ internal sealed partial class ProduceStream
 
     private bool TryMoveTo(ProduceLane lane)
     {
+        lane.Failed = e => Unexpected(e);
         lock (_gate)
         {
             _lane = _isEnded ? null : lane;
@@ -100,12 +100,13 @@ internal sealed partial class ProduceStream
         }
     }
 
-    // The end of the call can overtake the lane's last responses.
-    private async Task AwaitLastResponsesAsync()
+    // The end of the call can overtake the lane's last responses. Their batches are stored, so they must not get the call's error.
+    // The timeout of the oldest batch ends a silent lane.
+    private Task AwaitLastResponsesAsync()
     {
-        if (_lane is not null)
+        lock (_gate)
         {
-            await _laneEnded!.Task.WaitAsync(LastResponsesWait, _cut.Token).EndOffContext();
+            return _lane is not null && _lastOnCall.IsCompleted && _pending.Count > 0 ? _laneEnded!.Task : Task.CompletedTask;
         }
     }
 

@@ -110,6 +110,7 @@ internal sealed partial class ProduceStream(GrpcTransport transport, string topi
         {
             error = Unexpected(e);
         }
+        await AwaitLastResponsesAsync().OffContext();
         lock (_gate)
         {
             _isEnded = true;
@@ -117,7 +118,6 @@ internal sealed partial class ProduceStream(GrpcTransport transport, string topi
         }
         transport.Forget(topic, this);
         _outgoing.Writer.TryComplete();
-        await AwaitLastResponsesAsync().OffContext();
         _cut.Cancel();
         await CloseLaneAsync().OffContext();
         await writing.OffContext();

@@ -43,7 +43,7 @@ internal sealed class LaneMessages(ConnectionContext lane, BufferPool buffers, i
                 StatusCode.ResourceExhausted, $"The request has {bytes} bytes, but Grpc:RequestMessageBytesMax is {requestBytesMax}."));
         }
         BufferSlice encoded = new(buffers.Rent((int)bytes), 0, (int)bytes);
-        _memory.Add(encoded.Owner.Capacity);
+        _memory.Add(encoded.Length);
         try
         {
             await ReadExactlyAsync(encoded.Memory, cancellationToken);
@@ -52,7 +52,7 @@ internal sealed class LaneMessages(ConnectionContext lane, BufferPool buffers, i
         }
         finally
         {
-            _memory.Add(-encoded.Owner.Capacity);
+            _memory.Add(-encoded.Length);
             encoded.Owner.Release();
         }
     }
@@ -74,7 +74,7 @@ internal sealed class LaneMessages(ConnectionContext lane, BufferPool buffers, i
         }
         catch (Exception e) when (e is OperationCanceledException or IOException)
         {
-            lane.Abort();
+            // Kestrel closes the connection when the ticket ends.
         }
     }
 

@@ -13,7 +13,7 @@ public sealed class LaneOutcomeTests : IAsyncLifetime
 {
     private static readonly byte[] Small = EngineRig.Batch(["a"]);
 
-    // Longer than the waits at a lane's end, which no test can move. The right outcome is the same for each duration.
+    // Longer than the server's wait at a lane's end, which no test can move. The right outcome is the same for each duration.
     private static readonly TimeSpan SlowCallback = TimeSpan.FromSeconds(3);
 
     private EngineRig _engine = null!;
@@ -47,6 +47,7 @@ public sealed class LaneOutcomeTests : IAsyncLifetime
     }
 
     [Theory]
+    [Full]
     [InlineData(false, false)]
     [InlineData(false, true)]
     [InlineData(true, false)]
