@@ -8,6 +8,9 @@ namespace StreamHouse.Broker.NodeLogs;
 /// </summary>
 internal sealed class FramePair(ILogDevice device, int frameBytesMax, Dictionary<long, long> lastIndexes)
 {
+    // With smaller batches, the threads that append are the limit, and the writer has time to copy.
+    private const int BatchBytesMin = 4096;
+
     private FrameBuilder _next = new(device, frameBytesMax);
     private int _nextRoom;
     private int _nextBatches;
@@ -29,8 +32,14 @@ internal sealed class FramePair(ILogDevice device, int frameBytesMax, Dictionary
         _nextRoom = room;
     }
 
-    /// <summary>Copies waiting batches into the next frame, if it is open.</summary>
-    public void FillNext(List<NodeLogEntry> waiting) => Fill(_next, waiting, ref _nextBatches, _nextRoom);
+    /// <summary>Copies waiting batches into the next frame, if it is open and the newest is large.</summary>
+    public void FillNext(List<NodeLogEntry> waiting)
+    {
+        if (waiting[^1].Batch.Length >= BatchBytesMin)
+        {
+            Fill(_next, waiting, ref _nextBatches, _nextRoom);
+        }
+    }
 
     /// <summary>Makes the next frame the current one, unless it is empty. The last write must have ended.</summary>
     /// <returns>How many of the waiting batches it has.</returns>

@@ -15,11 +15,15 @@ public sealed class BufferPool
     private const int LargestShift = 27;
     private const int AlignedBytesMin = 64 * 1024;
 
+    // Touching a huge page again takes milliseconds in a virtual machine. A producer that writes in bursts would pay that each time.
+    private const int ArenaIdleCalls = 6;
+
     private readonly Stack<SharedBuffer>[] _idle = new Stack<SharedBuffer>[LargestShift - SmallestShift + 1];
     private readonly int[] _unused = new int[LargestShift - SmallestShift + 1];
     private readonly long _bytesMax;
     private readonly Action<Memory<byte>>? _freeing;
     private long _bytes;
+    private int _idleCalls;
 
     /// <param name="bytesMax">The limit in bytes of rented and idle arrays up to which arrays are pooled; at least 0.</param>
     /// <param name="freeing">
@@ -64,11 +68,16 @@ public sealed class BufferPool
         return buffer;
     }
 
-    /// <summary>Drops the arrays that were idle all the time since the last call.</summary>
+    /// <summary>Drops the arrays that were idle all the time since the last call. For huge pages, only every few calls count.</summary>
     public void DropIdle()
     {
+        bool sparesArena = Interlocked.Increment(ref _idleCalls) % ArenaIdleCalls != 0;
         for (int i = 0; i < _idle.Length; i++)
         {
+            if (sparesArena && ArenaOf(1 << (i + SmallestShift)) is not null)
+            {
+                continue;
+            }
             int unused;
             lock (_idle[i])
             {

@@ -26,7 +26,7 @@ public sealed class NextFrameTests
     public void A_frame_claims_exactly_the_syncs_that_have_ended()
     {
         BeginWrite();
-        _rig.Append(1, 1, 100);
+        _rig.Append(1, 1, 5000);
         _rig.Device.Pump();
 
         (string file, long position, _) = _rig.Device.Writes[^1];
@@ -43,10 +43,10 @@ public sealed class NextFrameTests
     public void No_batch_passes_one_that_fits_neither_the_frame_nor_the_file(int bytes)
     {
         List<LogRig.TestEntry> entries = [BeginWrite()];
-        for (int i = 0; i < 400_000 / bytes; i++)
+        for (int i = 0; i < 360_000 / bytes; i++)
         {
             entries.Add(_rig.Append(1, entries.Count, bytes));
-            entries.Add(_rig.Append(1, entries.Count, 10));
+            entries.Add(_rig.Append(1, entries.Count, 4096));
             _rig.Device.Step();
         }
         _rig.Device.Pump();

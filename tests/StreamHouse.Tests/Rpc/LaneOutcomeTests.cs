@@ -46,10 +46,10 @@ public sealed class LaneOutcomeTests : IAsyncLifetime
         refusal.IsResponse.ShouldBeTrue($"{refusal.Code}: {refusal.Message}");
     }
 
+    // A stop has no case without a lane. .NET's HTTP/2 drops unread responses when the connection closes, and their outcome is then unknown.
     [Theory]
     [Full]
     [InlineData(false, false)]
-    [InlineData(false, true)]
     [InlineData(true, false)]
     [InlineData(true, true)]
     public async Task A_stored_batch_is_acknowledged_if_its_stream_ends_during_a_slow_callback(bool onLane, bool byStop)

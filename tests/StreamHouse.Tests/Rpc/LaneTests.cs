@@ -23,6 +23,7 @@ public sealed class LaneTests : IAsyncLifetime
     private EngineRig _engine = null!;
     private GrpcTestServer _server = null!;
     private StreamHouse.Contracts.Topics.TopicDescription _topic = null!;
+    private volatile bool _hasMoved;
 
     public async ValueTask InitializeAsync()
     {
@@ -52,7 +53,7 @@ public sealed class LaneTests : IAsyncLifetime
 
         async Task SendAsync()
         {
-            for (int onLane = 0; onLane < 10; onLane += _server.Connections - 1)
+            for (int onLane = 0; onLane < 10; onLane += _hasMoved ? 1 : 0)
             {
                 ProduceOutcome[] outcomes = await Task.WhenAll(Enumerable.Range(1, 20).Select(i => Send(transport, i == onLane ? large : Small)));
                 outcomes.ShouldAllBe(outcome => outcome.Error == null);
@@ -66,7 +67,7 @@ public sealed class LaneTests : IAsyncLifetime
     public async Task A_stop_acknowledges_each_batch_that_it_has_stored()
     {
         await using GrpcTransport transport = Connect(_server.Address.Port);
-        await SendUntilAsync(transport, () => _server.Connections == 2);
+        await SendUntilAsync(transport, () => _hasMoved);
         long before = _engine.Status(_topic).LogEndOffset;
 
         Task<ProduceOutcome[]> sent = Task.WhenAll(Enumerable.Range(0, 2000).Select(_ => Send(transport, Small)));
@@ -80,7 +81,7 @@ public sealed class LaneTests : IAsyncLifetime
     {
         using SwitchProxy proxy = new(_server.Address.Port);
         await using GrpcTransport transport = Connect(proxy.Port);
-        await SendUntilAsync(transport, () => _server.Connections == 2);
+        await SendUntilAsync(transport, () => _hasMoved);
 
         proxy.SwitchTo(_server.Address.Port);
 
@@ -156,13 +157,26 @@ public sealed class LaneTests : IAsyncLifetime
         $"http://127.0.0.1:{port}", new StreamHouseClientOptions { ConnectionsPerAddress = 1 }, new ManualTimeProvider(), NullLogger.Instance);
 
     private Task<ProduceOutcome> Send(GrpcTransport transport, byte[] batch) =>
-        transport.ProduceAsync(new ProduceCall(_topic.Name, 0, Acks.All, batch, Eventually.Limit));
+        transport.ProduceAsync(new ProduceCall(_topic.Name, 0, Acks.All, batch, Eventually.Limit))
+            .ContinueWith(NoteThread, Ct, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default).Unwrap();
+
+    private Task<ProduceOutcome> NoteThread(Task<ProduceOutcome> answered)
+    {
+        if (Thread.CurrentThread.Name == "streamhouse-lane")
+        {
+            _hasMoved = true;
+        }
+        return answered;
+    }
 
     private Task SendUntilAsync(GrpcTransport transport, Func<bool> condition) => Eventually.TrueAsync(async () =>
     {
         bool isMet = condition();
         ProduceOutcome[] outcomes = await Task.WhenAll(Enumerable.Range(0, ProduceStream.BusyResponses).Select(_ => Send(transport, Small)));
         outcomes.ShouldAllBe(outcome => outcome.Error == null);
+
+        // The test must not go on in the thread that reads the responses.
+        await Task.Yield();
         return isMet;
     });
 

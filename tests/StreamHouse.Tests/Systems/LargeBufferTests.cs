@@ -41,6 +41,23 @@ public sealed class LargeBufferTests : IDisposable
         pool.Bytes.ShouldBe(0);
     }
 
+    [Theory]
+    [InlineData(6, HugePageArena.BufferBytes)]
+    [InlineData(12, 0)]
+    public void Idle_huge_pages_outlast_a_pause_between_bursts(int calls, int bytesLeft)
+    {
+        BufferPool pool = new(bytesMax: 8 << 20) { Arena = new(bytes => new byte[bytes], freeing: null) };
+        pool.Rent(HugePageArena.BufferBytes).Release();
+        pool.Rent(1).Release();
+
+        for (int i = 0; i < calls; i++)
+        {
+            pool.DropIdle();
+        }
+
+        pool.Bytes.ShouldBe(bytesLeft);
+    }
+
     [Fact]
     public void A_huge_page_is_freed_with_its_second_buffer_and_a_chunk_with_its_last()
     {
