@@ -8,6 +8,7 @@ using StreamHouse.Broker.Mirroring.Links;
 using StreamHouse.Broker.Monitoring;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
+using StreamHouse.Broker.Queues.Leading;
 using StreamHouse.Broker.Quorum.Replicas;
 using StreamHouse.Broker.Reading;
 using StreamHouse.Broker.Recovery.Checkpoints;
@@ -112,6 +113,9 @@ public sealed record BrokerOptions
 
     /// <summary>Splits of topics.</summary>
     public SplitOptions Splits { get; init; } = new();
+
+    /// <summary>Work queues.</summary>
+    public QueueOptions Queues { get; init; } = new();
 
     /// <summary>What front ends report to clients.</summary>
     public ServerLimits Limits => new()

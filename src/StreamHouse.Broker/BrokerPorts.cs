@@ -51,6 +51,9 @@ public sealed record BrokerPorts(
     /// <summary>Checks the records of topics that demand schemas. Without it, those settings have no effect.</summary>
     public IPayloadCheck? Payloads { get; init; }
 
+    /// <summary>Whether the second topic hides all that the first one masks, so that dead letters may copy records. Null without masks.</summary>
+    public Func<string, string, Task<bool>>? MayCopyRecords { get; init; }
+
     /// <summary>Copies the schemas of the links' sources. Without it, a promotion waits for no schema.</summary>
     public ILinkedSchemas? LinkedSchemas { get; init; }
 

@@ -14,6 +14,7 @@ using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Queues;
 using StreamHouse.Contracts.Recovery;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
@@ -76,6 +77,9 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
 
     /// <inheritdoc/>
     public ISplits Splits => Engine.Splits;
+
+    /// <inheritdoc/>
+    public IQueues Queues => Engine.Queues.Requests;
 
     /// <summary>Measures load, lag and usage.</summary>
     public EngineMonitor Monitor => Engine.Monitor;
@@ -164,6 +168,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         await steps.DisposeAsync("the balancer", Engine.Balance);
         await steps.DisposeAsync("links", Engine.Links.Keeper);
         await steps.DisposeAsync("splits", Engine.Splitting.Keeper);
+        await steps.DisposeAsync("queues", Engine.Queues);
         await steps.DisposeAsync("checkpoints", Engine.Recovery?.Keeper);
         await steps.DisposeAsync("transactions", Engine.Coordinator);
         await steps.DisposeAsync("consumer groups", (IAsyncDisposable)Groups);
@@ -237,6 +242,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         Engine.Coordinator.Start();
         Engine.Links.Keeper.Start();
         Engine.Balance.Start();
+        Engine.Queues.Start();
         Engine.Splitting.Keeper.Start(_core.Loops);
         if (_role.Leader?.Lifecycle is { } lifecycle)
         {

@@ -218,6 +218,15 @@ public enum StreamHouseErrorCode
     /// <summary>The registry's mode, a reference, a limit or an id that is taken forbids the change.</summary>
     SchemaChangeRefused = 70,
 
+    /// <summary>The group has no queue of this topic.</summary>
+    UnknownQueue = 71,
+
+    /// <summary>The caller does not hold the record: its lock has ended, or it is settled.</summary>
+    InvalidRecordState = 72,
+
+    /// <summary>A server of the cluster has a version without this feature.</summary>
+    UpgradeNeeded = 73,
+
     /// <summary>The server is unreachable, or the connection broke. The outcome of a request in flight is unknown.</summary>
     Unavailable = 100,
 

@@ -217,6 +217,15 @@ public enum BrokerErrorCode
 
     /// <summary>The registry's mode, a reference, a limit or an id that is taken forbids the change.</summary>
     SchemaChangeRefused,
+
+    /// <summary>The group has no queue of this topic.</summary>
+    UnknownQueue,
+
+    /// <summary>The caller does not hold the record: its lock has ended, or it is settled. Kafka's 121.</summary>
+    InvalidRecordState,
+
+    /// <summary>A server of the cluster has a version without this feature. Kafka's 35.</summary>
+    UpgradeNeeded,
 }
 
 /// <summary>Properties of error codes that are the same for every front end.</summary>
@@ -247,7 +256,8 @@ public static class BrokerErrorCodes
             or BrokerErrorCode.ElectionNotNeeded or BrokerErrorCode.PreferredLeaderUnavailable or BrokerErrorCode.NoCheckpoint
             or BrokerErrorCode.TopicReadOnly or BrokerErrorCode.UnknownMirror or BrokerErrorCode.KeyMoved
             or BrokerErrorCode.SubjectNotAuthorized or BrokerErrorCode.SchemaNotFound or BrokerErrorCode.InvalidSchema
-            or BrokerErrorCode.IncompatibleSchema or BrokerErrorCode.SchemaChangeRefused => false,
+            or BrokerErrorCode.IncompatibleSchema or BrokerErrorCode.SchemaChangeRefused or BrokerErrorCode.UnknownQueue
+            or BrokerErrorCode.InvalidRecordState or BrokerErrorCode.UpgradeNeeded => false,
         _ => throw new ArgumentOutOfRangeException(nameof(code), code, "Not a broker error code."),
     };
 }

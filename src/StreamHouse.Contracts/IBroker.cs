@@ -4,6 +4,7 @@ using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Queues;
 using StreamHouse.Contracts.Recovery;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
@@ -49,6 +50,9 @@ public interface IBroker
 
     /// <summary>Splits of topics. Null if the broker cannot split.</summary>
     ISplits? Splits => null;
+
+    /// <summary>Work queues.</summary>
+    IQueues Queues => throw new BrokerException(BrokerErrorCode.InvalidRequest, "This broker has no queues.");
 
     /// <summary>The clock for records that have no timestamp. It is right even if this machine's clock is known to be behind.</summary>
     TimeProvider? Clock => null;

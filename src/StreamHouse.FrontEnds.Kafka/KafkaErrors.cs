@@ -71,6 +71,9 @@ internal static class KafkaErrors
         BrokerErrorCode.SubjectNotAuthorized => KafkaErrorCode.ClusterAuthorizationFailed,
         BrokerErrorCode.SchemaNotFound or BrokerErrorCode.InvalidSchema or BrokerErrorCode.IncompatibleSchema
             or BrokerErrorCode.SchemaChangeRefused => KafkaErrorCode.InvalidRequest,
+        BrokerErrorCode.UnknownQueue => KafkaErrorCode.UnknownTopicOrPartition,
+        BrokerErrorCode.InvalidRecordState => KafkaErrorCode.InvalidRecordState,
+        BrokerErrorCode.UpgradeNeeded => KafkaErrorCode.UnsupportedVersion,
         BrokerErrorCode.KeyMoved => KafkaErrorCode.InvalidRecord,
         BrokerErrorCode.LinkFailed => KafkaErrorCode.RequestTimedOut,
         _ => throw new ArgumentOutOfRangeException(nameof(code), code, "Not a broker error code."),

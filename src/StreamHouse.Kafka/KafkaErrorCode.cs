@@ -354,6 +354,9 @@ public enum KafkaErrorCode : short
     /// <summary>The transaction cannot commit. The producer aborts it and continues.</summary>
     TransactionAbortable = 120,
 
+    /// <summary>The member does not hold the acknowledged record.</summary>
+    InvalidRecordState = 121,
+
     /// <summary>The regular expression is not valid.</summary>
     InvalidRegularExpression = 128,
 }

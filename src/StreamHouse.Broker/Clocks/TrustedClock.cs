@@ -46,6 +46,9 @@ internal sealed class TrustedClock(TimeProvider machine) : TimeProvider
     /// <summary>How far the wall clock is ahead of the majority. Zero if it is not, or if that is unknown.</summary>
     public TimeSpan ReadLead() => machine.GetUtcNow() - Majority?.Invoke() is { Ticks: > 0 } lead ? lead : TimeSpan.Zero;
 
+    /// <summary>The wall clock less its <see cref="Jump"/>.</summary>
+    public DateTimeOffset ReadWithoutJump() => IsMovedByHost || _watch.IsSteady() ? machine.GetUtcNow() : _watch.Expected;
+
     /// <summary>The time by which data may expire. Both this clock and the majority have reached it. Null while nothing may.</summary>
     public DateTimeOffset? ReadForExpiry()
     {

@@ -42,6 +42,9 @@ internal sealed record AgentGroupScope(string Name)
     public Dictionary<string, string?> Qualify(IReadOnlyDictionary<string, string?> settings) =>
         settings.ToDictionary(s => Prefix + s.Key, s => s.Value);
 
+    /// <summary>Returns the stored name of one setting.</summary>
+    public string Qualify(string setting) => Prefix + setting;
+
     /// <summary>Returns the settings of a topic with this group in them. Clients need not name the group.</summary>
     /// <exception cref="BrokerException">The settings name another group.</exception>
     public TopicConfig Claim(TopicConfig config) =>

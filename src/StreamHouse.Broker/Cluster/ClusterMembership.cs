@@ -97,7 +97,7 @@ public sealed record ClusterMembership
         Zone = Zone, AgentGroup = AgentGroup, Capacity = Capacity, Version = Version, IsAlone = IsAlone, KnowsQuorums = true,
         KnowsCheckpoints = true,
         KnowsRegions = true,
-        KnowsElasticity = true, IsCold = IsCold,
+        KnowsElasticity = true, KnowsQueues = true, IsCold = IsCold,
         SharedSettings = new Dictionary<string, string>(SharedSettings) { ["Cluster:SessionTimeToLive"] = SessionTimeToLive.ToString("c") },
     };
 }

@@ -23,12 +23,14 @@ internal sealed class Engine
         Gauges = new EngineGauges(core.Memory, core.NodeLog, core.Cache, core.Damaged, Uploads, core.Catalog, Led, parts.Follower);
         TransactionShards shards = new(parts.Groups, Led.Find, parts.Follower, parts.ForwardsAll);
         Coordinator = ComposeTransactions(shards);
+        Queues = new QueueParts(core, parts);
         Peer = new PeerRequests(parts.Led.AppendForPeer, Led, core.Slices, core.Ports.Clock)
         {
             Witness = parts.Witness,
             Replicas = parts.Survey is { } survey ? survey.AnswerAsync : null,
             Tails = parts.Reads.Tails,
             Transactions = Coordinator,
+            AnswerQueueAsync = Queues.Leader.AnswerAsync,
         };
         parts.Writes.TransactionCheck.Connect(
             core.Ports.PeerCalls is { } peers ? new ClaimSender(Coordinator, peers, shards.FindOtherCoordinator) : Coordinator);
@@ -65,6 +67,8 @@ internal sealed class Engine
     public BalanceParts Balance { get; }
 
     public SplitParts Splitting { get; }
+
+    public QueueParts Queues { get; }
 
     public ISplits Splits => Splitting.Admin;
 

@@ -56,6 +56,7 @@ internal sealed class FleetParts
             Access = fleet.Access, Writes = writes, Reads = reads, Led = led, Partitions = led, Groups = Shards, GroupStore = groups,
             AgentId = me.AgentId, AgentGroup = me.AgentGroup, Zones = fleet.Zones, Follower = follower, Witness = guard.Witness,
             Topics = ComposeTopics(fleet, writes.Led, settings),
+            Settings = settings,
             Cluster = new LocalCluster(follower, Member, admin, settings) { Replicas = Quorums.Admin, Survey = Quorums.Survey },
             Survey = Quorums.Survey, FollowedBytes = Quorums.FollowedBytes,
             Health = new HealthMonitor(

@@ -35,6 +35,8 @@ internal sealed record RoleParts
 
     public required ICluster Cluster { get; init; }
 
+    public required SettingsKeeper Settings { get; init; }
+
     public required HealthMonitor Health { get; init; }
 
     public required ZoneTraffic Zones { get; init; }

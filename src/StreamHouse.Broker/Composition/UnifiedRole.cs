@@ -49,6 +49,7 @@ internal sealed class UnifiedRole : IRole
             {
                 Regions = core.Regions,
             },
+            Settings = _settings,
             Cluster = new LocalCluster(follower: null, member: null, admin, _settings),
             Health = new HealthMonitor(ports, access.CheckAsync, core.Storage, core.Memory, core.Catalog, agentCheck: null, static () => null)
             {

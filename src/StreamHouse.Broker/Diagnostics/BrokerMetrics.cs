@@ -302,7 +302,7 @@ public sealed class BrokerMetrics : IMetricSource, IDisposable
     {
         (string name, string? unit, string description) = MetricGauges.Describe(metric);
         if (metric is ObservedMetric.TopicPuts or ObservedMetric.TopicGets or ObservedMetric.RegionConflicts or ObservedMetric.LinkBytes
-            or ObservedMetric.BalancerSteps)
+            or ObservedMetric.BalancerSteps or ObservedMetric.QueueEvents)
         {
             Meter.CreateObservableCounter(name, read, unit, description);
         }

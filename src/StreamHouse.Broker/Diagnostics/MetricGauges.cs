@@ -78,6 +78,14 @@ internal static class MetricGauges
             "streamhouse.region.lag", "s", "Time since an active-active topic last had everything of another region."),
         ObservedMetric.RegionPartitions => (
             "streamhouse.region.partitions", null, "Active-active partitions that this server leads, by topic, link and state."),
+        ObservedMetric.QueueRecords => (
+            "streamhouse.queue.records", "{record}", "Records of queues in led partitions, by group, topic and state."),
+        ObservedMetric.QueueEvents => (
+            "streamhouse.queue.events", "{record}", "What has happened to records of queues, by group, topic and event."),
+        ObservedMetric.FullQueues => (
+            "streamhouse.queue.full_partitions", "{partition}", "Led partitions of a queue that are at the limit of open records."),
+        ObservedMetric.QueueStateBytes => (
+            "streamhouse.queue.state", "By", "Memory for the open and dead records of queues."),
         ObservedMetric.ClosedChildren => (
             "streamhouse.split.closed_partitions", "{partition}", "Partitions that a running split has added and not opened yet."),
         ObservedMetric.RegionConflicts => (

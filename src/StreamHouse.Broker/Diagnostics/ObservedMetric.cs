@@ -143,4 +143,16 @@ public enum ObservedMetric
 
     /// <summary>Steps that this server has made as the balancer, by action.</summary>
     BalancerSteps,
+
+    /// <summary>Records of queues in led partitions, by group, topic and state.</summary>
+    QueueRecords,
+
+    /// <summary>What has happened to records of queues, by group, topic and event.</summary>
+    QueueEvents,
+
+    /// <summary>Led partitions of a queue that are at the limit of open records.</summary>
+    FullQueues,
+
+    /// <summary>Memory for the open and dead records of queues.</summary>
+    QueueStateBytes,
 }

@@ -7,7 +7,8 @@ namespace StreamHouse.Broker.Metadata;
 public interface IMetadataStore
     : IClusterStore, ITopicStore, ISessionStore, ILeaseStore, IManifestStore, IMergeStore, IGroupStore, IProducerIdStore, ISettingStore, IUsageStore,
         ITransactionStore, ICompactionStore, IRepairStore, IOwnerStore, IReplicaStore, IHoldStore, IBranchStore, IMirrorStore, IBalanceStore,
-        ISplitStore;
+        ISplitStore,
+    IQueueStore;
 
 /// <summary>The store did not respond in time. The outcome of a change is unknown.</summary>
 public sealed class MetadataUnavailableException(string message, Exception? inner = null) : IOException(message, inner);

@@ -26,6 +26,10 @@ public interface IPeerCalls : IWitnessCalls, ILeaderCalls
     /// <exception cref="BrokerException">The process refused the request, or did not answer.</exception>
     Task<T> AskGroupAsync<T>(ClusterNode coordinator, GroupCall<T> call, CancellationToken ct);
 
+    /// <summary>Runs a request of a queue at its partitions' leader. After <see cref="BrokerErrorCode.TimedOut"/> the outcome is unknown.</summary>
+    Task<QueueAnswer> AskQueueAsync(ClusterNode leader, QueueCall call, CancellationToken ct) =>
+        throw new BrokerException(BrokerErrorCode.InvalidRequest, "These connections carry no requests of queues.");
+
     /// <summary>See <see cref="IPartitions.ListProducersAsync"/>.</summary>
     /// <exception cref="BrokerException">The process refused the request, or did not answer.</exception>
     Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(ClusterNode leader, TopicPartition partition, CancellationToken ct);

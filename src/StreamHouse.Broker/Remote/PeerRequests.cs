@@ -26,6 +26,10 @@ public sealed class PeerRequests
         (_append, _led, _slices, _clock, _timeouts) = (append, led, slices, clock, new WaitTimeouts(clock));
     }
 
+    /// <summary>Serves <see cref="IPeerCalls.AskQueueAsync"/>.</summary>
+    public Func<QueueCall, CancellationToken, Task<QueueAnswer>> AnswerQueueAsync { get; internal init; } =
+        static (_, _) => throw new BrokerException(BrokerErrorCode.InvalidRequest, "This server has no queues.");
+
     /// <summary>Answers <see cref="IWitnessCalls"/>. Null for a unified server.</summary>
     internal Witness? Witness { get; init; }
 

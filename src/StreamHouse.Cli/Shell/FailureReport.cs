@@ -39,6 +39,8 @@ internal readonly record struct FailureReport(int ExitCode, string Message, stri
         StreamHouseErrorCode.SchemaNotFound => Shell.ExitCode.NotFound,
         StreamHouseErrorCode.InvalidSchema or StreamHouseErrorCode.IncompatibleSchema
             or StreamHouseErrorCode.SchemaChangeRefused => Shell.ExitCode.Failure,
+        StreamHouseErrorCode.UnknownQueue => Shell.ExitCode.NotFound,
+        StreamHouseErrorCode.InvalidRecordState or StreamHouseErrorCode.UpgradeNeeded => Shell.ExitCode.Failure,
 
         // The code for an unreachable server would tell a script that this cluster is down, not the source.
         StreamHouseErrorCode.LinkFailed or StreamHouseErrorCode.TopicReadOnly or StreamHouseErrorCode.KeyMoved => Shell.ExitCode.Failure,

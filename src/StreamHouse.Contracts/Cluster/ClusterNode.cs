@@ -41,6 +41,9 @@ public sealed record Session(Guid Incarnation, string AgentId, IReadOnlyDictiona
     /// <summary>Whether the process reports its load, follows the balancer, and knows split topics and cold servers.</summary>
     public bool KnowsElasticity { get; init; }
 
+    /// <summary>Whether the process serves queues, and keeps their scheduled records.</summary>
+    public bool KnowsQueues { get; init; }
+
     /// <summary>Whether this is a cold server: an API server that takes old reads from the leaders.</summary>
     public bool IsCold { get; init; }
 

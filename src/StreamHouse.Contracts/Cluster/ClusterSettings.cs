@@ -16,6 +16,9 @@ public sealed class ClusterSettings
     /// <summary>The value that turns the balancer on.</summary>
     public const string BalanceByLoad = "load";
 
+    /// <summary>The row of <see cref="QueueResets"/>.</summary>
+    internal const string QueueResetsName = "queue resets";
+
     private const string PartitionsName = "num.partitions";
     private const string AutoCreateName = "auto.create.topics.enable";
 
@@ -53,6 +56,9 @@ public sealed class ClusterSettings
     /// <summary>The settings of single groups.</summary>
     public GroupSettings Groups { get; private init; } = GroupSettings.None;
 
+    /// <summary>Counts the resets and deletions of queues, so that their leaders notice them. Null until the first queue is created.</summary>
+    internal long? QueueResets { get; private init; }
+
     /// <summary>The rates of single servers for moves of replicas.</summary>
     public MoveThrottles Throttles { get; private init; } = MoveThrottles.None;
 
@@ -71,6 +77,7 @@ public sealed class ClusterSettings
         return new ClusterSettings(None.Values.AddRange(stored.Where(s => Known.ContainsKey(s.Key))))
         {
             Groups = GroupSettings.Read(stored),
+            QueueResets = stored.TryGetValue(QueueResetsName, out string? resets) ? long.Parse(resets, CultureInfo.InvariantCulture) : null,
             Throttles = MoveThrottles.Read(stored),
         };
     }

@@ -107,4 +107,7 @@ public enum BackgroundLoop
 
     /// <summary>Reads changes of the schema registry.</summary>
     Schemas,
+
+    /// <summary>Stores the state of queues, ends their locks, and writes their dead letters.</summary>
+    Queues,
 }

@@ -42,7 +42,7 @@ public static class TopicSettings
         {
             Min = 0, BrokerName = "log.cleaner.delete.retention.ms",
         },
-        NoEffect("errors.deadletterqueue.group.enable", Flag, "false", 0, "Share groups are not available."),
+        new("errors.deadletterqueue.group.enable", Flag, "false", "Lets queues write their dead letters to this topic."),
         NoEffect("file.delete.delay.ms", Long, "60000", 0, Layout, "log.segment.delete.delay.ms"),
         NoEffect("flush.messages", Long, Never, 1, Synced, "log.flush.interval.messages"),
         NoEffect("flush.ms", Long, Never, 0, Synced, "log.flush.interval.ms"),

@@ -39,6 +39,8 @@ internal static class BrokerErrors
         BrokerErrorCode.SchemaNotFound => StatusCode.NotFound,
         BrokerErrorCode.InvalidSchema => StatusCode.InvalidArgument,
         BrokerErrorCode.IncompatibleSchema or BrokerErrorCode.SchemaChangeRefused => StatusCode.FailedPrecondition,
+        BrokerErrorCode.UnknownQueue => StatusCode.NotFound,
+        BrokerErrorCode.InvalidRecordState or BrokerErrorCode.UpgradeNeeded => StatusCode.FailedPrecondition,
         BrokerErrorCode.TopicReadOnly or BrokerErrorCode.KeyMoved => StatusCode.FailedPrecondition,
         BrokerErrorCode.UnknownMirror => StatusCode.NotFound,
         BrokerErrorCode.LinkFailed => StatusCode.Unavailable,

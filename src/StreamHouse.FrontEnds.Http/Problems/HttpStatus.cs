@@ -32,6 +32,8 @@ internal static class HttpStatus
         BrokerErrorCode.SchemaNotFound => StatusCodes.Status404NotFound,
         BrokerErrorCode.InvalidSchema => StatusCodes.Status400BadRequest,
         BrokerErrorCode.IncompatibleSchema or BrokerErrorCode.SchemaChangeRefused => StatusCodes.Status409Conflict,
+        BrokerErrorCode.UnknownQueue => StatusCodes.Status404NotFound,
+        BrokerErrorCode.InvalidRecordState or BrokerErrorCode.UpgradeNeeded => StatusCodes.Status409Conflict,
         BrokerErrorCode.TopicReadOnly or BrokerErrorCode.KeyMoved => StatusCodes.Status409Conflict,
         BrokerErrorCode.UnknownMirror => StatusCodes.Status404NotFound,
         BrokerErrorCode.LinkFailed => StatusCodes.Status503ServiceUnavailable,

@@ -130,7 +130,11 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
         }
     }
 
-    public async Task<T> AskGroupAsync<T>(ClusterNode coordinator, GroupCall<T> call, CancellationToken ct)
+    public Task<T> AskGroupAsync<T>(ClusterNode coordinator, GroupCall<T> call, CancellationToken ct) => AskInJsonAsync<T>(coordinator, call, ct);
+
+    public Task<QueueAnswer> AskQueueAsync(ClusterNode leader, QueueCall call, CancellationToken ct) => AskInJsonAsync<QueueAnswer>(leader, call, ct);
+
+    private async Task<T> AskInJsonAsync<T>(ClusterNode coordinator, object call, CancellationToken ct)
     {
         // No deadline: a join waits for the other members. The connection's pings find a dead server.
         AskGroupResponse response = await AskAsync(

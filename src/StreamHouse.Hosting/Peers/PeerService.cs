@@ -126,6 +126,11 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
     private async Task<AskGroupResponse> AskGroupAsync(AskGroupRequest request, ServerCallContext context)
     {
         using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
+        if (request.Kind == nameof(QueueCall))
+        {
+            using QueueAnswer answer = await peer.AnswerQueueAsync(GroupCallCodec.Decode<QueueCall>(request.Call), end.Token);
+            return new AskGroupResponse { Answer = GroupCallCodec.Encode(answer) };
+        }
         return new AskGroupResponse
         {
             Answer = await (GroupCallCodec.Run(request.Kind, request.Call, broker.Groups, end.Token)

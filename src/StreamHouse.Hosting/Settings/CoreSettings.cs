@@ -9,6 +9,7 @@ using StreamHouse.Broker.Mirroring.Links;
 using StreamHouse.Broker.Monitoring;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
+using StreamHouse.Broker.Queues.Leading;
 using StreamHouse.Broker.Quorum.Replicas;
 using StreamHouse.Broker.Reading;
 using StreamHouse.Broker.Recovery.Checkpoints;
@@ -68,6 +69,7 @@ internal static class CoreSettings
         OptionSection.Of<LifecycleOptions>("Lifecycle"),
         new("Recovery", static () => new RecoveryOptions()) { Problems = static o => RecoveryKeys.FindProblems((RecoveryOptions)o) },
         OptionSection.Of<SplitOptions>("Splits"),
+        OptionSection.Of<QueueOptions>("Queues"),
         OptionSection.Of<RegionOptions>("Regions"),
         new($"Links:{OptionSection.Placeholder}", static () => new SourceOptions()) { Problems = static o => ((SourceOptions)o).FindProblems() },
         new("SegmentCache", static () => new SegmentCacheOptions()) { Problems = static o => ((SegmentCacheOptions)o).Validate() },

@@ -8,6 +8,7 @@ using StreamHouse.Broker.Mirroring.Links;
 using StreamHouse.Broker.Monitoring;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Partitions;
+using StreamHouse.Broker.Queues.Leading;
 using StreamHouse.Broker.Quorum.Replicas;
 using StreamHouse.Broker.Reading;
 using StreamHouse.Broker.Recovery.Checkpoints;
@@ -43,6 +44,7 @@ internal static class EngineOptions
         Lifecycle = settings.Get<LifecycleOptions>(),
         Recovery = settings.Get<RecoveryOptions>(),
         Splits = settings.Get<SplitOptions>(),
+        Queues = settings.Get<QueueOptions>(),
         Regions = settings.Get<RegionOptions>(),
     };
 }

@@ -14,7 +14,7 @@ internal static class Migrations
         FirstTables, ConsumerGroups, Checks, DeletedGroups, Milestones, GroupMembers, Compression, ProducerStates, Fleet, Memberships, Drains,
         DeletedObjects, Merging, SessionFaults, Usage, References, Access, PartitionTransactions,
         TransactionalIds, Compaction, OffsetTurns, Owner, Repairs, ImplicitTransactions, BrokerIds, RaftClusters, Quorums, Checkpoints,
-        Regions, Splits, Balancing, Registry,
+        Regions, Splits, Balancing, Registry, Queues,
     ];
 
     /// <summary>The schema version of this program.</summary>
@@ -34,6 +34,9 @@ internal static class Migrations
 
     /// <summary>The first version with split topics, the balancer and cold servers.</summary>
     public static int WithElasticity => Array.IndexOf(Steps, Balancing) + 1;
+
+    /// <summary>The first version with queues.</summary>
+    public static int WithQueues => Array.IndexOf(Steps, Queues) + 1;
 
     /// <summary>The tables of the current schema.</summary>
     public static string[] TableNames(SqlDialect dialect) =>
@@ -591,6 +594,41 @@ internal static class Migrations
         "CREATE INDEX registry_documents_by_revision ON registry_documents (revision)",
         "CREATE TABLE registry (only_row integer PRIMARY KEY CHECK (only_row = 1), revision bigint NOT NULL, last_id bigint NOT NULL)",
         "INSERT INTO registry (only_row, revision, last_id) VALUES (1, 0, 0)",
+    ];
+
+    // See QueueSql and QueueAdminSql.
+    private static string[] Queues(SqlDialect d) =>
+    [
+        "ALTER TABLE sessions ADD COLUMN knows_queues integer NOT NULL DEFAULT 0",
+        $"CREATE TABLE queue_groups (group_id {d.NameType} PRIMARY KEY, epoch integer NOT NULL DEFAULT 0, members {d.BytesType})",
+        $"""
+        CREATE TABLE queue_partitions (
+            group_id      {d.NameType} NOT NULL,
+            topic_id      {d.UuidType} NOT NULL,
+            partition     integer NOT NULL,
+            version       bigint NOT NULL,
+            epoch         bigint NOT NULL,
+            cursor_offset bigint NOT NULL,
+            start_offset  bigint NOT NULL,
+            ready         bigint NOT NULL DEFAULT 0,
+            held          bigint NOT NULL DEFAULT 0,
+            waiting       bigint NOT NULL DEFAULT 0,
+            rejected      bigint NOT NULL DEFAULT 0,
+            dead          bigint NOT NULL DEFAULT 0,
+            expired       bigint NOT NULL DEFAULT 0,
+            is_full       integer NOT NULL DEFAULT 0,
+            PRIMARY KEY (topic_id, group_id, partition)){d.HotTable}
+        """,
+        "CREATE INDEX queue_partitions_group ON queue_partitions (group_id)",
+        $"""
+        CREATE TABLE queue_pages (
+            group_id  {d.NameType} NOT NULL,
+            topic_id  {d.UuidType} NOT NULL,
+            partition integer NOT NULL,
+            page      bigint NOT NULL,
+            ranges    {d.BytesType} NOT NULL,
+            PRIMARY KEY (topic_id, group_id, partition, page)){d.HotTable}
+        """,
     ];
 
     // See BalanceSql. "action" is a BalanceAction.

@@ -59,6 +59,7 @@ internal static class ObjectSql
             session.Execute("DELETE FROM group_offsets WHERE topic_id = @id", ("@id", topic));
             session.Execute($"DELETE FROM {SplitSql.Table} WHERE topic_id = @id", ("@id", topic));
             MirrorSql.Forget(session, new TopicId(topic));
+            QueueAdminSql.Forget(session, new TopicId(topic));
             session.Execute(
                 $"""
                 INSERT INTO deleted_groups (group_id, node_log, deleted_at)

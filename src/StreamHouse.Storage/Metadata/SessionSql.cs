@@ -12,7 +12,7 @@ internal static class SessionSql
         """
         SELECT s.incarnation, s.agent_id, s.endpoints, s.zone, s.agent_group, s.capacity, s.program_version, a.node_id, s.draining, s.expires_at,
                s.object_written_at, s.unreachable, s.alone, s.fault, a.draining, s.reads_references, s.sends_secret, s.knows_transactions,
-               s.broker_ids, s.knows_quorums, s.holder_id, s.knows_checkpoints, s.knows_regions, s.knows_elasticity, s.is_cold
+               s.broker_ids, s.knows_quorums, s.holder_id, s.knows_checkpoints, s.knows_regions, s.knows_elasticity, s.is_cold, s.knows_queues
           FROM sessions s JOIN agents a ON a.agent_id = s.agent_id ORDER BY a.node_id
         """;
 
@@ -54,22 +54,23 @@ internal static class SessionSql
             INSERT INTO sessions (
                 incarnation, agent_id, endpoints, zone, agent_group, capacity, program_version, shared_settings, alone, expires_at, steady_since,
                 draining, reads_references, sends_secret, knows_transactions, knows_quorums, holder_id, knows_checkpoints, knows_regions,
-                knows_elasticity, is_cold)
+                knows_elasticity, is_cold, knows_queues)
             VALUES (
                 @incarnation, @agent, @endpoints, @zone, @group, @capacity, @version, @settings, @alone, {session.Dialect.Now} + @ttl, {session.Dialect.Now},
                 (SELECT draining FROM agents WHERE agent_id = @agent), @references, @sendsSecret, @transactions,
-                @quorums, @holder, @checkpoints, @regions, @elasticity, @cold)
+                @quorums, @holder, @checkpoints, @regions, @elasticity, @cold, @queues)
             """,
             ("@incarnation", process.Incarnation), ("@agent", process.AgentId), ("@endpoints", SqlJson.Write(process.Endpoints)),
             ("@zone", process.Zone), ("@group", process.AgentGroup), ("@capacity", process.Capacity), ("@version", process.Version),
             ("@references", process.ReadsReferences ? 1 : 0), ("@sendsSecret", process.SendsSecret ? 1 : 0),
             ("@transactions", process.KnowsTransactions ? 1 : 0), ("@quorums", process.KnowsQuorums ? 1 : 0), ("@holder", process.Holder),
             ("@checkpoints", process.KnowsCheckpoints ? 1 : 0), ("@regions", process.KnowsRegions ? 1 : 0),
-            ("@elasticity", process.KnowsElasticity ? 1 : 0), ("@cold", process.IsCold ? 1 : 0),
+            ("@elasticity", process.KnowsElasticity ? 1 : 0), ("@cold", process.IsCold ? 1 : 0), ("@queues", process.KnowsQueues ? 1 : 0),
             ("@settings", SqlJson.Write(process.SharedSettings)), ("@alone", process.IsAlone ? 1 : 0), ("@ttl", (long?)timeToLive?.TotalMilliseconds));
         BranchSql.RefuseOlder(session, process);
         MirrorSql.RefuseOlder(session, process);
         SplitSql.RefuseOlder(session, process);
+        QueueAdminSql.RefuseOlder(session, process);
         HolderSql.Register(session, process, registered);
         BrokerIdSql.Assign(session, process, number, registered);
         SettingSql.AddStart(session, process.Incarnation);
@@ -243,7 +244,7 @@ internal static class SessionSql
             IsAlone = row.Int(12) == 1, ReadsReferences = row.Int(15) == 1, SendsSecret = row.Int(16) == 1, KnowsTransactions = row.Int(17) == 1,
             KnowsQuorums = row.Int(19) == 1,
             KnowsCheckpoints = row.Int(21) == 1, KnowsRegions = row.Int(22) == 1,
-            KnowsElasticity = row.Int(23) == 1, IsCold = row.Int(24) == 1,
+            KnowsElasticity = row.Int(23) == 1, IsCold = row.Int(24) == 1, KnowsQueues = row.Int(25) == 1,
             Holder = row.Int(20),
         },
         row.Int(7), row.Int(8) == 1, !row.IsNull(9) && row.Long(9) <= now,

@@ -5,6 +5,7 @@ using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Queues;
 using StreamHouse.Contracts.Recovery;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
@@ -33,6 +34,8 @@ internal sealed class FaultyBroker(IBroker broker, AppendFaults faults) : IBroke
     public ILoads? Loads => broker.Loads;
 
     public ISplits? Splits => broker.Splits;
+
+    public IQueues Queues => broker.Queues;
 
     public BufferPool Buffers => broker.Buffers;
 

@@ -36,6 +36,12 @@ internal sealed class DirectPeerCalls(Func<ClusterNode, LocalBroker?> find) : IP
     public async Task<T> AskGroupAsync<T>(ClusterNode coordinator, GroupCall<T> call, CancellationToken ct) =>
         GroupCallCodec.Decode<T>(await GroupCallCodec.Run(call.GetType().Name, GroupCallCodec.Encode(call), Require(coordinator).Groups, ct)!);
 
+    public async Task<QueueAnswer> AskQueueAsync(ClusterNode leader, QueueCall call, CancellationToken ct)
+    {
+        using QueueAnswer answer = await Require(leader).Peer.AnswerQueueAsync(GroupCallCodec.Decode<QueueCall>(GroupCallCodec.Encode(call)), ct);
+        return GroupCallCodec.Decode<QueueAnswer>(GroupCallCodec.Encode(answer));
+    }
+
     public async Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(ClusterNode leader, TopicPartition partition, CancellationToken ct) =>
         [.. (await Require(leader).Partitions.ListProducersAsync(partition, ct)).Select(p => PeerMessages.Of(PeerMessages.Of(p)))];
 

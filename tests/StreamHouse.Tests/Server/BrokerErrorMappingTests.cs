@@ -50,6 +50,9 @@ public sealed class BrokerErrorMappingTests
     [InlineData(BrokerErrorCode.InvalidSchema, StatusCode.InvalidArgument)]
     [InlineData(BrokerErrorCode.IncompatibleSchema, StatusCode.FailedPrecondition)]
     [InlineData(BrokerErrorCode.SchemaChangeRefused, StatusCode.FailedPrecondition)]
+    [InlineData(BrokerErrorCode.UnknownQueue, StatusCode.NotFound)]
+    [InlineData(BrokerErrorCode.InvalidRecordState, StatusCode.FailedPrecondition)]
+    [InlineData(BrokerErrorCode.UpgradeNeeded, StatusCode.FailedPrecondition)]
     [InlineData(BrokerErrorCode.LinkFailed, StatusCode.Unavailable)]
     public void Status_is_what_the_protocol_promises(BrokerErrorCode code, StatusCode status) => BrokerErrors.StatusOf(code).ShouldBe(status);
 

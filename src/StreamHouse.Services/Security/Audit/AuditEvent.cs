@@ -62,6 +62,10 @@ internal enum AuditAction
     ImportSchema,
     DeleteSchema,
     ChangeSchemaSettings,
+    CreateQueue,
+    ResetQueue,
+    RedriveQueue,
+    DeleteQueue,
 }
 
 /// <summary>How an action ended.</summary>

@@ -55,6 +55,13 @@ internal static class RightTo
     public static Right DescribeGroupSettings => Right.DescribeGroupSettings;
     public static Right AlterGroupSettings => Right.AlterGroupSettings;
 
+    public static Right UseQueue => Right.UseGroup;
+    public static Right UseQueueOfTopic => Right.Consume;
+    public static Right DescribeQueue => Right.DescribeGroup;
+    public static Right DescribeQueueOfTopic => Right.DescribeTopic;
+    public static Right DeleteQueue => Right.DeleteGroup;
+    public static Right DeleteQueueOfTopic => Right.Consume;
+
     // Transactions
     public static Right RunTransaction => Right.UseTransaction;
     public static Right DescribeTransaction => Right.DescribeTransaction;

@@ -1,0 +1,77 @@
+using StreamHouse.Records;
+
+namespace StreamHouse.Broker.Queues.Leading;
+
+/// <summary>
+/// Decodes batches, and keeps the newest large ones. Otherwise each take of one record would read and decode its whole batch. Thread-safe.
+/// </summary>
+internal sealed class DecodedBatches(int decompressedBytesMax)
+{
+    private const long BytesMax = 32 << 20;
+    private const int BatchesMax = 1024;
+    private const int RecordsMin = 16;
+
+    private readonly Lock _lock = new();
+    private readonly List<(QueuePartition Queue, DecodedBatch Batch)> _kept = [];
+    private long _bytes;
+
+    public DecodedBatch? Find(QueuePartition queue, long offset)
+    {
+        lock (_lock)
+        {
+            for (int i = _kept.Count - 1; i >= 0; i--)
+            {
+                if (_kept[i] is var (owner, batch) && owner == queue && batch.First <= offset && offset < batch.End)
+                {
+                    return batch;
+                }
+            }
+            return null;
+        }
+    }
+
+    /// <summary>Returns null for a batch that cannot be decoded.</summary>
+    public DecodedBatch? Decode(QueuePartition queue, ReadOnlySpan<byte> bytes)
+    {
+        RecordBatchView view = new(bytes);
+        if (view.RecordCount >= RecordsMin && Find(queue, view.BaseOffset) is { } known && new RecordBatchView(known.Original).Crc == view.Crc)
+        {
+            return known;
+        }
+        try
+        {
+            DecodedBatch batch = new(bytes, decompressedBytesMax);
+            if (batch.Count >= RecordsMin)
+            {
+                Keep(queue, batch);
+            }
+            return batch;
+        }
+        catch (RecordFormatException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Frees the memory. Takes then also see what compaction has removed.</summary>
+    public void Clear()
+    {
+        lock (_lock)
+        {
+            _kept.Clear();
+            _bytes = 0;
+        }
+    }
+
+    private void Keep(QueuePartition queue, DecodedBatch batch)
+    {
+        lock (_lock)
+        {
+            _kept.Add((queue, batch));
+            for (_bytes += batch.Bytes; _kept.Count > BatchesMax || (_bytes > BytesMax && _kept.Count > 1); _kept.RemoveAt(0))
+            {
+                _bytes -= _kept[0].Batch.Bytes;
+            }
+        }
+    }
+}

@@ -1,0 +1,233 @@
+using StreamHouse.Broker.Queues.State;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Queues;
+using StreamHouse.Records;
+
+namespace StreamHouse.Broker.Queues.Leading;
+
+/// <summary>
+/// One take from one partition. It reads a batch first, and then takes offsets of that batch under the lock. So the response has a record for each
+/// taken offset. Due records come first, oldest first, and then the cursor moves.
+/// </summary>
+internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, TakeRoom room)
+{
+    private const int ReadBytesMin = 4096;
+    private const int ReadBytesMax = 1 << 20;
+
+    // A take pauses after it has passed this many offsets, so that its commit stays small.
+    private const int PassedMax = 32 * 1024;
+
+    // The locks of the first records already run while later ones are read.
+    private const int GatherMaxMs = 250;
+
+    private readonly QueueState _state = queue.State;
+    private readonly TakenBatches _batches = new();
+    private readonly List<TakenRange> _held = [];
+    private QueueRules _rules = queue.State.Rules;
+    private long _at;
+    private long _passed;
+    private bool _isFresh;
+    private bool _isDone;
+
+    private TimeSpan LockTime => room.Terms.Lock ?? _rules.Lock;
+
+    private bool GoesOn => !_isDone && !room.IsComplete && _passed < PassedMax && !queue.IsClosed;
+
+    /// <summary>Returns the records or an error, or null if there are neither. The caller must wait for the partition's commit.</summary>
+    public async ValueTask<TakenRecords?> RunAsync()
+    {
+        await queue.Takes.EnterAsync();
+        try
+        {
+            long began = Begin();
+            while (GoesOn && FindUnhashed() is { } unhashed)
+            {
+                _at = unhashed;
+                await reader.ReadAsync(queue, _at, ReadBytesMax / 16, IsolationLevel.ReadUncommitted, Hash);
+            }
+            _at = 0;
+            while (GoesOn && FindWanted(began) is var (offset, count))
+            {
+                (_at, _isFresh) = (offset, false);
+                if (count != int.MaxValue && reader.Decoded.Find(queue, offset) is { } known)
+                {
+                    Visit(known.Original, isHidden: false, known);
+                }
+                else
+                {
+                    long bytes = Math.Min(count, Math.Max(room.Records, _passed)) * queue.RecordBytes;
+                    await reader.ReadAsync(queue, offset, (int)Math.Clamp(bytes, ReadBytesMin, ReadBytesMax), _rules.Isolation, Visit);
+                }
+            }
+            room.HasPaused |= _passed >= PassedMax;
+            return _batches.ToResult(queue.Writer.Partition, LockTime);
+        }
+        catch (BrokerException e)
+        {
+            return _batches.ToResult(queue.Writer.Partition, LockTime) ?? new(queue.Writer.Partition) { Error = e.Code, Message = e.Message };
+        }
+        finally
+        {
+            queue.Takes.Leave();
+        }
+    }
+
+    private long Begin()
+    {
+        using (queue.Enter())
+        {
+            queue.Refresh();
+            _rules = _state.Rules;
+            return _state.Now.Monotonic;
+        }
+    }
+
+    // After order is switched on, the open records get their hashes before anything is taken.
+    private long? FindUnhashed()
+    {
+        using (queue.Enter())
+        {
+            if (_state.IsOrdered != _rules.IsOrdered)
+            {
+                _state.SetKey(0, queue.Writer.Describe().LogStartOffset, QueueRange.NoKey);
+            }
+            return _state.TryOrder(_rules.IsOrdered) ? null : _state.Pages.Find(RangeKind.Unhashed)?.First;
+        }
+    }
+
+    private bool Hash(ReadOnlySpan<byte> batch, bool isHidden)
+    {
+        DecodedBatch? decoded = isHidden ? null : reader.Decoded.Decode(queue, batch);
+        using (queue.Enter())
+        {
+            for (RecordReader records = decoded is null ? default : decoded.Records; decoded is not null && records.MoveNext(); _passed++)
+            {
+                _state.SetKey(records.Current.Offset, records.Current.Offset + 1, RecordAdmission.KeyOf(records.Current));
+            }
+            _state.SetKey(_at, new RecordBatchView(batch).NextOffset, QueueRange.NoKey);
+        }
+        return GoesOn;
+    }
+
+    private (long Offset, int Count)? FindWanted(long began)
+    {
+        using (queue.Enter())
+        {
+            queue.Refresh();
+            room.IsComplete |= room.HasRecords && _state.Now.Monotonic - began > GatherMaxMs;
+            return room.IsComplete ? null : queue.FindWanted(_at);
+        }
+    }
+
+    private bool Visit(ReadOnlySpan<byte> batch, bool isHidden) => Visit(batch, isHidden, decoded: null);
+
+    private bool Visit(ReadOnlySpan<byte> batch, bool isHidden, DecodedBatch? decoded)
+    {
+        RecordBatchView view = new(batch);
+        if (room.HasRecords && _batches.Between + batch.Length > room.Bytes)
+        {
+            room.IsComplete = true;
+            return false;
+        }
+        isHidden |= view.RecordCount == 0;
+
+        // The cursor only grows, so it can be read without the lock.
+        bool isNew = view.NextOffset > _state.Cursor;
+        bool needsRecords = !isHidden && (view.RecordCount < view.OffsetCount || (isNew && (_rules.IsOrdered || _rules.DelayMaxMs > 0)));
+        decoded ??= needsRecords ? reader.Decoded.Decode(queue, batch) : null;
+        long taken;
+        using (queue.Enter())
+        {
+            if (!_isFresh)
+            {
+                _isFresh = true;
+                queue.Refresh();
+            }
+            long cursor = _state.Cursor;
+            _state.Skip(_at, isHidden ? view.NextOffset : view.BaseOffset);
+            Admit(view, needsRecords, decoded);
+            _passed += _state.Cursor - cursor;
+            taken = Hold(Math.Max(_at, view.BaseOffset), view.NextOffset);
+            _isDone |= _state.Cursor < view.NextOffset || _state.FreeLocks <= 0;
+        }
+        _at = Math.Max(_at, view.NextOffset);
+        if (taken == 0)
+        {
+            _batches.Pass(batch);
+        }
+        else
+        {
+            queue.RecordBytes = (batch.Length / view.RecordCount) + 1;
+            room.Bytes -= _batches.Add(batch, _held, 4 * taken < view.RecordCount ? decoded ?? reader.Decoded.Decode(queue, batch) : null);
+        }
+        return GoesOn;
+    }
+
+    // Makes the state agree with a batch: its new records open, and those that compaction has removed are finished.
+    private void Admit(RecordBatchView batch, bool needsRecords, DecodedBatch? decoded)
+    {
+        if (!needsRecords)
+        {
+            if (_state.Cursor < batch.NextOffset && !queue.IsFull)
+            {
+                _state.Admit(batch.NextOffset);
+            }
+        }
+        else if (decoded is null)
+        {
+            _state.Admit(batch.NextOffset, QueueRange.NoKey);
+            foreach (QueueRange range in _state.Pages.All(RangeKind.Takeable, batch.BaseOffset, batch.NextOffset))
+            {
+                _state.Reject(range, RejectCause.UnreadableBatch);
+            }
+        }
+        else
+        {
+            for (int i = 0; decoded.Count < batch.OffsetCount && i <= decoded.Count; i++)
+            {
+                _state.Skip(i == 0 ? decoded.First : decoded.OffsetAt(i - 1) + 1, i == decoded.Count ? decoded.End : decoded.OffsetAt(i));
+            }
+            if (_state.Cursor < decoded.End && !queue.IsFull)
+            {
+                RecordAdmission.Admit(queue, decoded, _rules);
+            }
+        }
+    }
+
+    // Takes the records between two offsets that may go out, and returns their number.
+    private long Hold(long first, long end)
+    {
+        _held.Clear();
+        long allowed = room.Terms.IsStrict ? Math.Min(room.Records, _state.FreeLocks) : int.MaxValue;
+        long taken = 0;
+        for (QueuePages.Walk due = _state.Pages.All(RangeKind.Takeable, first, end); taken < allowed && due.MoveNext();)
+        {
+            QueueRange range = due.Current;
+            int deliveriesLeft = _state.Rules.DeliveryLimit - range.Deliveries;
+            if (deliveriesLeft <= 0)
+            {
+                _state.Reject(range, RejectCause.DeliveryLimit);
+                continue;
+            }
+
+            // A last delivery is alone in its response. Otherwise a record that kills its worker would take others along.
+            if (deliveriesLeft == 1)
+            {
+                _isDone = true;
+                if (room.HasRecords)
+                {
+                    break;
+                }
+                (allowed, room.IsComplete) = (1, true);
+            }
+            range = range.Within(range.First, range.First + (allowed - taken));
+            _held.Add(_state.Hold(range, room.Terms.Holder, (int)LockTime.TotalMilliseconds));
+            taken += range.Count;
+            room.HasRecords = true;
+        }
+        room.Records -= taken;
+        return taken;
+    }
+}

@@ -1,0 +1,152 @@
+using StreamHouse.Broker.Remote;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Queues;
+using StreamHouse.Contracts.Threading;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Broker.Queues.Leading;
+
+/// <summary>Serves a <see cref="QueueCall"/> from the partitions that this server leads.</summary>
+internal sealed class QueueLeader(
+    QueueServices services, LedQueues queues, QueueCommitter committer, QueueReader reader, IPartitions led, BufferPool buffers)
+{
+    public Task<QueueAnswer> AnswerAsync(QueueCall call, CancellationToken ct) => call switch
+    {
+        { Wait: { } wait } => AwaitReadyAsync(call, wait, ct),
+        { Redrive: { } offsets } => RedriveAsync(call, offsets),
+        { Letters.IsEmpty: false } => AppendAsync(call.Partitions[0], call.Letters),
+        _ => SettleAndTakeAsync(call),
+    };
+
+    private static TakenRecords Refused(TopicPartition partition, BrokerException failure) =>
+        new(partition) { Error = failure.Code, Message = failure.Message };
+
+    private async Task<QueueAnswer> SettleAndTakeAsync(QueueCall call)
+    {
+        await SharedThread.LeaveAsync();
+        OpenedQueue[] opened = await OpenAllAsync(call, [.. call.Settlements.Select(static s => s.Partition), .. call.Partitions]);
+        var settled = new BrokerErrorCode[call.Settlements.Count];
+        var commits = new Task<BrokerException?>?[opened.Length];
+        var taken = new TakenRecords?[opened.Length];
+        TakeRoom room = new(call.Take ?? new TakeTerms(0, 0, 0), call.HasRecords);
+        List<int> tried = [];
+        try
+        {
+            for (int i = 0; i < settled.Length; i++)
+            {
+                (settled[i], commits[i]) = opened[i].Queue is { } queue ? queue.Settle(call.Settlements[i]) : (opened[i].Failure!.Code, null);
+            }
+            for (int i = settled.Length; i < opened.Length && !room.IsComplete; i++)
+            {
+                if (opened[i].Queue is { } queue && queue.IsReady())
+                {
+                    tried.Add(i);
+                    taken[i] = await new PartitionTake(queue, reader, room).RunAsync();
+                }
+            }
+        }
+        finally
+        {
+            // This also wakes the next receiver of a partition that the take has not reached.
+            tried.ForEach(i => commits[i] = opened[i].Queue!.Enlist());
+            for (int i = 0; i < opened.Length; i++)
+            {
+                _ = i < settled.Length || commits[i] is null ? opened[i].Queue?.Enlist() : null;
+            }
+            committer.Start();
+        }
+        for (int i = 0; i < opened.Length; i++)
+        {
+            if ((commits[i] is { } commit ? await commit : opened[i].Failure) is not { } failure)
+            {
+                continue;
+            }
+            if (i < settled.Length)
+            {
+                settled[i] = failure.Code;
+            }
+            else
+            {
+                taken[i]?.Release();
+                taken[i] = Refused(call.Partitions[i - settled.Length], failure);
+            }
+        }
+        return new() { Settled = settled, Taken = [.. taken.OfType<TakenRecords>()], IsComplete = room.IsComplete, HasPaused = room.HasPaused };
+    }
+
+    // Waiting takes nothing. Otherwise several leaders would respond together, and the surplus would use up deliveries.
+    private async Task<QueueAnswer> AwaitReadyAsync(QueueCall call, TimeSpan wait, CancellationToken ct)
+    {
+        OpenedQueue[] opened = await OpenAllAsync(call, call.Partitions);
+        if (Array.TrueForAll(opened, static one => one.Queue is not null))
+        {
+            TaskCompletionSource woken = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            LinkedListNode<TaskCompletionSource>[] places = Array.ConvertAll(opened, one => one.Queue!.BeginWait(woken));
+            await using (ct.UnsafeRegister(Wake, woken))
+            {
+                using ITimer timer = services.Clock.CreateTimer(Wake, woken, wait, Timeout.InfiniteTimeSpan);
+                await woken.Task;
+            }
+            for (int i = 0; i < opened.Length; i++)
+            {
+                opened[i].Queue!.EndWait(places[i]);
+            }
+        }
+        return new QueueAnswer();
+
+        static void Wake(object? receiver) => ((TaskCompletionSource)receiver!).TrySetResult();
+    }
+
+    private async Task<QueueAnswer> RedriveAsync(QueueCall call, OffsetSpan offsets)
+    {
+        OpenedQueue opened = (await OpenAllAsync(call, call.Partitions))[0];
+        QueuePartition queue = opened.Queue ?? throw new BrokerException(opened.Failure!.Code, opened.Failure.Message);
+        long records;
+        Task<BrokerException?> commit;
+        using (queue.Enter())
+        {
+            queue.Refresh();
+            records = queue.State.Redrive(offsets.First, offsets.End);
+            commit = queue.Commit();
+        }
+        _ = queue.Flush();
+        return await commit is { } failure ? throw new BrokerException(failure.Code, failure.Message) : new QueueAnswer { Redriven = records };
+    }
+
+    private async Task<QueueAnswer> AppendAsync(TopicPartition partition, ReadOnlyMemory<byte> letters)
+    {
+        SharedBuffer buffer = buffers.Rent(letters.Length);
+        try
+        {
+            letters.CopyTo(buffer.Memory);
+            AppendResult result = await led.Append(new AppendRequest(partition, new BufferSlice(buffer, 0, letters.Length), Acks.All));
+            return result.Error == BrokerErrorCode.None ? new QueueAnswer() : throw new BrokerException(result.Error, result.Message!);
+        }
+        finally
+        {
+            buffer.Release();
+        }
+    }
+
+    private async ValueTask<OpenedQueue[]> OpenAllAsync(QueueCall call, IReadOnlyList<TopicPartition> partitions)
+    {
+        long resets = Math.Max(call.Resets, services.Resets);
+        var loads = new Task<OpenedQueue>[partitions.Count];
+        for (int i = 0; i < loads.Length; i++)
+        {
+            loads[i] = queues.OpenAsync(call.Group, partitions[i]);
+        }
+        var opened = new OpenedQueue[loads.Length];
+        for (int i = 0; i < loads.Length; i++)
+        {
+            opened[i] = await loads[i];
+            if (opened[i].Queue is { } queue && (await queue.ConfirmAsync(resets) is not null || queue.IsClosed))
+            {
+                opened[i] = await queues.OpenAsync(call.Group, partitions[i]);
+            }
+        }
+        return opened;
+    }
+}

@@ -1,0 +1,228 @@
+using StreamHouse.Broker.Async;
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Partitions;
+using StreamHouse.Broker.Queues.State;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Queues;
+
+namespace StreamHouse.Broker.Queues.Leading;
+
+/// <summary>
+/// One partition of a queue at its leader: the state, its lock, and its way to the metadata. After a failed write it is closed, and the next
+/// request loads another. Tasks of commits return their failure, or null.
+/// </summary>
+internal sealed partial class QueuePartition
+{
+    private static readonly Task<BrokerException?> Unchanged = Task.FromResult<BrokerException?>(null);
+
+    private readonly Lock _lock = new();
+    private readonly QueueServices _services;
+    private readonly QueueCommitter _committer;
+    private QueueRow _stored;
+    private TaskCompletionSource<BrokerException?>? _nextCommit;
+    private TaskCompletionSource<BrokerException?>? _commitInFlight;
+    private Task<BrokerException?> _confirmation = Unchanged;
+    private bool _isEnlisted;
+    private bool _mustWrite;
+    private bool _wasFull;
+    private long _resets;
+    private long _countedBytes;
+    private long _visibleEnd;
+    private volatile bool _isClosed;
+
+    public QueuePartition(
+        string group, PartitionWriter writer, QueueRow row, QueueState state, long resets, QueueServices services, QueueCommitter committer)
+    {
+        (Group, Writer, _stored, State, _resets, _services, _committer) = (group, writer, row, state, resets, services, committer);
+        _timer = services.Clock.CreateTimer(static q => ((QueuePartition)q!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    public string Group { get; }
+
+    public PartitionWriter Writer { get; }
+
+    /// <summary>Use it only within <see cref="Enter"/>.</summary>
+    public QueueState State { get; }
+
+    /// <summary>Lets one take read at a time. Otherwise several would read the same records, and only one could take them.</summary>
+    public AsyncGate Takes { get; } = new(1);
+
+    /// <summary>Is called when a commit has stored rejected records.</summary>
+    public required Action<QueuePartition> HasRejected { get; init; }
+
+    /// <summary>Whether the ancestors of a split's child may still have open records from before the split.</summary>
+    public bool WaitsForAncestors { get; set; }
+
+    /// <summary>The size of a recent record, by which takes size their reads.</summary>
+    public int RecordBytes { get; set; } = 128;
+
+    public bool IsClosed => _isClosed;
+
+    /// <summary>Whether the cursor must stop. Read it only within <see cref="Enter"/>.</summary>
+    public bool IsFull => _services.IsFull(State, _countedBytes);
+
+    /// <summary>The failure of changes that were certainly not stored.</summary>
+    public static BrokerException Superseded() => new(BrokerErrorCode.NotLeader, "The queue has moved, or is being loaded again. Retry.");
+
+    /// <summary>Locks the state. Changes of a closed partition are harmless, because their commit fails.</summary>
+    public Lock.Scope Enter() => _lock.EnterScope();
+
+    /// <summary>Brings the state up to the clock, the settings and the log. Call it within <see cref="Enter"/>.</summary>
+    public void Refresh()
+    {
+        PartitionStatus log = Writer.Describe();
+        State.Rules = _services.RulesOf(Group, State.Rules);
+        State.Advance(_services.Now);
+        State.ExpireBelow(log.LogStartOffset);
+        _visibleEnd = State.Rules.Isolation == IsolationLevel.ReadCommitted ? log.LastStableOffset : log.HighWatermark;
+    }
+
+    /// <summary>Returns the next records that a take should read, from an offset on. Call it after <see cref="Refresh"/>.</summary>
+    public (long Offset, int Count)? FindWanted(long from) =>
+        State.FreeLocks <= 0 || (WaitsForAncestors && State.Rules.IsOrdered) ? null
+        : State.Pages.Find(RangeKind.Takeable, from, _visibleEnd) is { } due ? (due.First, due.Count)
+        : State.Cursor >= from && State.Cursor < _visibleEnd && !IsFull ? (State.Cursor, int.MaxValue)
+        : null;
+
+    /// <summary>Returns the commit of the present state, which <see cref="Flush"/> starts. Call it within <see cref="Enter"/>.</summary>
+    public Task<BrokerException?> Commit()
+    {
+        if (_isClosed)
+        {
+            return Task.FromResult<BrokerException?>(Superseded());
+        }
+        if (_mustWrite || State.Pages.HasChanged || State.Cursor != _stored.Cursor)
+        {
+            _nextCommit ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
+        }
+        return (_nextCommit ?? _commitInFlight)?.Task ?? Unchanged;
+    }
+
+    /// <summary>Starts the commit of all changes, and wakes a receiver if there are records. Returns that commit.</summary>
+    public Task<BrokerException?> Flush()
+    {
+        Task<BrokerException?> commit = Enlist();
+        _committer.Start();
+        return commit;
+    }
+
+    /// <summary>Like <see cref="Flush"/>, but the caller starts the committer, so that several partitions share a transaction.</summary>
+    public Task<BrokerException?> Enlist()
+    {
+        lock (_lock)
+        {
+            Task<BrokerException?> commit = Commit();
+            if (!_isClosed)
+            {
+                CountBytes(State.Bytes);
+                Rouse();
+            }
+            if (_nextCommit is not null && !_isEnlisted)
+            {
+                _isEnlisted = true;
+                _committer.Add(this);
+            }
+            return commit;
+        }
+    }
+
+    public (BrokerErrorCode Error, Task<BrokerException?> Commit) Settle(Settlement settlement)
+    {
+        lock (_lock)
+        {
+            Refresh();
+            return (State.Settle(settlement), Commit());
+        }
+    }
+
+    /// <summary>After any queue was reset or deleted, a write finds out whether it was this one. Returns that write.</summary>
+    public Task<BrokerException?> ConfirmAsync(long resets)
+    {
+        lock (_lock)
+        {
+            if (resets <= _resets)
+            {
+                return _confirmation;
+            }
+            (_resets, _mustWrite) = (resets, true);
+            _confirmation = Commit();
+        }
+        return Flush();
+    }
+
+    /// <summary>Stores what has changed without a request, also if only the counts have.</summary>
+    public void Tend()
+    {
+        lock (_lock)
+        {
+            Refresh();
+            _mustWrite |= State.Counts != _stored.Counts || IsFull != _stored.IsFull;
+        }
+        _ = Flush();
+    }
+
+    /// <summary>Gives the committer the changes. Null if the partition is closed.</summary>
+    public QueueWrite? BeginWrite()
+    {
+        lock (_lock)
+        {
+            if (_isClosed)
+            {
+                return null;
+            }
+            (_commitInFlight, _nextCommit, _isEnlisted, _mustWrite) = (_nextCommit, null, false, false);
+            StoredPage[] pages = State.TakeChanges();
+            CountBytes(State.Bytes);
+            _stored = new(_stored.Group, _stored.Partition, _stored.Version, Writer.Epoch, State.Cursor, State.StartOffset, State.Counts, IsFull);
+            if (_stored.IsFull && !_wasFull)
+            {
+                _wasFull = true;
+                Log.QueueFull(_services.Logger, GroupName.Shorten(Group), Writer.Name);
+            }
+            return new QueueWrite(_stored, pages);
+        }
+    }
+
+    public void EndWrite(BrokerException? failure)
+    {
+        bool hasRejected;
+        lock (_lock)
+        {
+            if (failure is not null)
+            {
+                Close();
+            }
+            _stored = _stored with { Version = _stored.Version + 1 };
+            _commitInFlight!.SetResult(failure);
+            _commitInFlight = null;
+            hasRejected = !_isClosed && _stored.Counts.Rejected > 0;
+        }
+        if (hasRejected)
+        {
+            HasRejected(this);
+        }
+    }
+
+    /// <summary>Fails the changes that were not sent, and wakes all receivers.</summary>
+    public void Close()
+    {
+        lock (_lock)
+        {
+            _isClosed = true;
+            _nextCommit?.SetResult(Superseded());
+            _nextCommit = null;
+            CountBytes(0);
+            _timer.Dispose();
+            _appends?.Wake();
+            WakeAll();
+        }
+    }
+
+    private void CountBytes(long bytes)
+    {
+        _services.CountBytes(bytes - _countedBytes);
+        _countedBytes = bytes;
+    }
+}

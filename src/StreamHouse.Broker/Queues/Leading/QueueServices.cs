@@ -1,0 +1,66 @@
+using Microsoft.Extensions.Logging;
+using StreamHouse.Broker.Clocks;
+using StreamHouse.Broker.Groups;
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Queues.State;
+using StreamHouse.Broker.Topics;
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts.Groups;
+
+namespace StreamHouse.Broker.Queues.Leading;
+
+/// <summary>What all queues of a server share. Thread-safe.</summary>
+internal sealed class QueueServices(BrokerPorts ports, QueueOptions options, string agentGroup)
+{
+    private const int OpenRangesMax = 1_000_000;
+
+    // A queue whose workers keep up needs few ranges. It continues while others have filled the memory.
+    private const int OpenRangesAssured = 64;
+
+    private readonly TrustedClock _clock = TrustedClock.Of(ports.Clock);
+    private readonly long _started = ports.Clock.GetTimestamp();
+    private readonly string _prefix = AgentGroupStore.PrefixOf(agentGroup);
+    private long _stateBytes;
+
+    public IQueueStore Store => ports.Metadata;
+
+    public TimeProvider Clock => ports.Clock;
+
+    public required TopicCatalog Topics { get; init; }
+
+    public required ICluster Cluster { get; init; }
+
+    public required BackgroundLoops Loops { get; init; }
+
+    public required ILogger Logger { get; init; }
+
+    /// <summary>Cancelled when the server stops.</summary>
+    public required CancellationToken Stopping { get; init; }
+
+    public QueueTime Now => new(_clock.ReadWithoutJump().ToUnixTimeMilliseconds(), (long)Clock.GetElapsedTime(_started).TotalMilliseconds);
+
+    /// <summary>See <see cref="ClusterSettings.QueueResets"/>.</summary>
+    public long Resets => Cluster.Settings.QueueResets ?? 0;
+
+    public long StateBytes => Volatile.Read(ref _stateBytes);
+
+    public string StoredIdOf(string group) => _prefix + group;
+
+    /// <summary>Returns a group's present rules. It reuses the known ones if the settings are the same.</summary>
+    public QueueRules RulesOf(string group, QueueRules? known = null) =>
+        Cluster.Settings.Groups.Of(group) is var values && ReferenceEquals(values, known?.Values) ? known : new QueueRules(values);
+
+    /// <summary>A version for a new row. It is random, so that no late write of a deleted queue fits.</summary>
+    public long NewVersion() => (long)(ports.Random.NextDouble() * (1L << 52));
+
+    public void CountBytes(long more) => Interlocked.Add(ref _stateBytes, more);
+
+    /// <summary>Whether a partition's cursor must stop. <paramref name="counted"/> is its part of <see cref="StateBytes"/>.</summary>
+    public bool IsFull(QueueState state, long counted) => state.Pages.RangesOf(RangeKind.Open) switch
+    {
+        >= OpenRangesMax => true,
+        < OpenRangesAssured => false,
+        _ => StateBytes - counted + state.Bytes >= options.StateBytesMax,
+    };
+}

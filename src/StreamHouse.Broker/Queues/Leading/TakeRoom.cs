@@ -1,0 +1,21 @@
+using StreamHouse.Contracts.Queues;
+
+namespace StreamHouse.Broker.Queues.Leading;
+
+/// <summary>What one response can still get from this server's partitions.</summary>
+internal sealed class TakeRoom(TakeTerms terms, bool hasRecords)
+{
+    public TakeTerms Terms => terms;
+
+    public long Records { get; set; } = terms.RecordsMax;
+
+    public int Bytes { get; set; } = terms.BytesMax;
+
+    public bool HasRecords { get; set; } = hasRecords;
+
+    /// <summary>Whether the response must get nothing more.</summary>
+    public bool IsComplete { get => field || Records <= 0; set; }
+
+    /// <summary>Whether a take has stopped only to keep its commit small.</summary>
+    public bool HasPaused { get; set; }
+}

@@ -1,0 +1,221 @@
+using StreamHouse.Broker.Async;
+using StreamHouse.Broker.Queues.Leading;
+using StreamHouse.Broker.Queues.State;
+using StreamHouse.Broker.Remote;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
+using StreamHouse.Records.Partitioning;
+
+namespace StreamHouse.Broker.Queues.Serving;
+
+/// <summary>Writes the letters of rejected records. A record stays rejected until its letter is durable, so letters can repeat.</summary>
+/// <param name="services">The server's parts.</param>
+/// <param name="routes">Reaches the target's leader.</param>
+/// <param name="reader">Reads the records to copy.</param>
+/// <param name="mayCopy">Whether the second topic hides all that the first one masks.</param>
+internal sealed class DeadLetters(QueueServices services, QueueRoutes routes, QueueReader reader, Func<string, string, Task<bool>>? mayCopy)
+{
+    private const int LettersMax = 500;
+    private const int CopiedBytesMax = 512 * 1024;
+    private const int BatchBytesMax = 16 << 20;
+    private const int RoundsMax = 16;
+
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _lock = new();
+    private readonly HashSet<QueuePartition> _writing = [];
+    private readonly AsyncGate _rounds = new(RoundsMax);
+
+    /// <summary>Says why a topic cannot take the letters of another. Null if it can.</summary>
+    public static string? FindObstacle(string name, TopicDescription? target, TopicId source) =>
+        target is null ? $"Topic '{name}' does not exist. Create it with {QueueRules.TakesDeadLettersName}=true."
+        : target.Id == source ? $"Topic '{name}' cannot take its own dead letters. Change {QueueRules.DeadLettersName}."
+        : target.Config[QueueRules.TakesDeadLettersName] != "true" ? $"Topic '{name}' needs {QueueRules.TakesDeadLettersName}=true."
+        : null;
+
+    /// <summary>Writes a partition's letters in the background, unless that runs already.</summary>
+    public void Start(QueuePartition queue)
+    {
+        lock (_lock)
+        {
+            if (!_writing.Add(queue))
+            {
+                return;
+            }
+        }
+        _ = services.Loops.RunAsync(BackgroundLoop.Queues, ct => RunAsync(queue, ct), services.Stopping);
+    }
+
+    private async Task RunAsync(QueuePartition queue, CancellationToken ct)
+    {
+        // The committer calls Start, and must not wait for reads.
+        await Task.Yield();
+        bool hasWarned = false;
+        while (ListOrEnd(queue) is { Count: > 0 } letters)
+        {
+            if (await TryWriteAsync(queue, letters, ct) is { } cause)
+            {
+                if (!hasWarned && !queue.IsClosed)
+                {
+                    hasWarned = true;
+                    Leading.Log.LettersWait(services.Logger, GroupName.Shorten(queue.Group), queue.Writer.Name, cause);
+                }
+                await Task.Delay(RetryPause, services.Clock, ct);
+            }
+        }
+    }
+
+    private List<DeadLetter> ListOrEnd(QueuePartition queue)
+    {
+        List<DeadLetter> letters = [];
+        using (queue.Enter())
+        {
+            queue.Refresh();
+            for (QueuePages.Walk walk = queue.State.Pages.All(RangeKind.Rejected); !queue.IsClosed && letters.Count < LettersMax && walk.MoveNext();)
+            {
+                for (long offset = walk.Current.First; offset < walk.Current.End; offset++)
+                {
+                    letters.Add(new DeadLetter(offset, walk.Current.Deliveries, walk.Current.Cause));
+                }
+            }
+            lock (_lock)
+            {
+                _ = letters.Count > 0 || _writing.Remove(queue);
+            }
+        }
+        return letters;
+    }
+
+    // Returns the cause of a failure.
+    private async Task<string?> TryWriteAsync(QueuePartition queue, List<DeadLetter> letters, CancellationToken ct)
+    {
+        // A rejection that is not stored could be undone, and its record be accepted after all.
+        if (await queue.Flush() is { } failure)
+        {
+            return failure.Message;
+        }
+        QueueRules rules = services.RulesOf(queue.Group);
+        if (rules.DeadLetters.Length == 0)
+        {
+            Bury(queue, letters);
+            return null;
+        }
+        TopicDescription? target = services.Topics.Find(rules.DeadLetters);
+        if (FindObstacle(rules.DeadLetters, target, queue.Writer.Partition.Topic) is { } obstacle)
+        {
+            return obstacle;
+        }
+        await _rounds.EnterAsync();
+        try
+        {
+            bool copies = rules.CopiesRecords && (mayCopy is null || await mayCopy(queue.Writer.Topic, target!.Name));
+            letters = copies ? await CopyAsync(queue, letters) : letters;
+            foreach (IGrouping<int, DeadLetter> same in letters.GroupBy(letter => PartitionOf(letter, queue, target!)))
+            {
+                await SendAsync(queue, new TopicPartition(target!.Id, same.Key), [.. same], ct);
+            }
+            return null;
+        }
+        catch (Exception e) when (e is BrokerException or IOException)
+        {
+            return e.Message;
+        }
+        finally
+        {
+            _rounds.Leave();
+        }
+    }
+
+    // A split topic refuses keys in partitions that they have left.
+    private static int PartitionOf(DeadLetter letter, QueuePartition queue, TopicDescription target) =>
+        target.Splits is { } splits && letter.Key is { } key
+            ? KeyPartitioner.PartitionOf(key, target.Partitions, splits.Partitioner)
+            : queue.Writer.Partition.Partition % target.Partitions;
+
+    private static void Bury(QueuePartition queue, IEnumerable<DeadLetter> letters)
+    {
+        using (queue.Enter())
+        {
+            foreach (DeadLetter letter in letters)
+            {
+                queue.State.Bury(letter.Offset, letter.Offset + 1);
+            }
+        }
+        _ = queue.Flush();
+    }
+
+    // Returns the first letters with their records. One whose record is gone or unreadable stays without a copy.
+    private async Task<List<DeadLetter>> CopyAsync(QueuePartition queue, List<DeadLetter> letters)
+    {
+        (int done, long bytes) = (0, 0);
+        for (int before = -1; before < done && done < letters.Count && bytes < CopiedBytesMax;)
+        {
+            before = done;
+            await reader.ReadAsync(queue, letters[done].Offset, 1, IsolationLevel.ReadUncommitted, Copy);
+        }
+        return letters[..done];
+
+        bool Copy(ReadOnlySpan<byte> batch, bool isHidden)
+        {
+            if (reader.Decoded.Decode(queue, batch) is { } decoded)
+            {
+                for (RecordReader records = decoded.Records; records.MoveNext();)
+                {
+                    PassBelow(records.Current.Offset);
+                    if (done < letters.Count && letters[done].Offset == records.Current.Offset)
+                    {
+                        letters[done] = letters[done].WithCopyOf(records.Current);
+                        (done, bytes) = (done + 1, bytes + records.Current.BodyBytes);
+                    }
+                    if (bytes >= CopiedBytesMax)
+                    {
+                        return false;
+                    }
+                }
+            }
+            PassBelow(new RecordBatchView(batch).NextOffset);
+            return false;
+        }
+
+        void PassBelow(long offset)
+        {
+            while (done < letters.Count && letters[done].Offset < offset)
+            {
+                done++;
+            }
+        }
+    }
+
+    // If the target refuses the size or the schema, halving finds the letters that must go without their copies.
+    private async Task SendAsync(QueuePartition queue, TopicPartition target, DeadLetter[] letters, CancellationToken ct)
+    {
+        try
+        {
+            await routes.AskLeaderAsync(new QueueCall(queue.Group, [target]) { Letters = Encode(queue, letters) }, ct);
+            Bury(queue, letters);
+        }
+        catch (BrokerException e)
+            when (e.Code is BrokerErrorCode.BatchTooLarge or BrokerErrorCode.InvalidRecord && letters is not [{ IsCopy: false }])
+        {
+            DeadLetter[][] parts = letters is [var only] ? [[only.WithoutCopy()]] : [.. letters.Chunk((letters.Length + 1) / 2)];
+            foreach (DeadLetter[] part in parts)
+            {
+                await SendAsync(queue, target, part, ct);
+            }
+        }
+    }
+
+    private byte[] Encode(QueuePartition queue, DeadLetter[] letters)
+    {
+        using RecordBatchBuilder batch = new();
+        long now = services.Clock.GetUtcNow().ToUnixTimeMilliseconds();
+        Array.ForEach(letters, letter => letter.AddTo(batch, queue, now));
+        return batch.SizeBytes <= BatchBytesMax
+            ? batch.Build(new RecordBatchOptions()).ToArray()
+            : throw new BrokerException(BrokerErrorCode.BatchTooLarge, "The letters are too large for a call between servers.");
+    }
+}

@@ -1,0 +1,141 @@
+using StreamHouse.Broker.Cluster;
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Queues.Leading;
+using StreamHouse.Broker.Remote;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Queues;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Broker.Queues.Serving;
+
+/// <summary>Implements <see cref="IQueues"/>. Creations, resets and deletions go to the metadata, where the leaders learn of them.</summary>
+internal sealed class QueueRequests(QueueServices services, QueueRoutes routes, IPartitions partitions, AgentGroupScope scope) : IQueues
+{
+    private long _takes;
+
+    /// <summary>Whether this is an API server.</summary>
+    public required bool ForwardsAll { get; init; }
+
+    /// <summary>Reads the cluster's settings after a change.</summary>
+    public required Func<Task> FollowAsync { get; init; }
+
+    private string ResetsName => scope.Qualify(ClusterSettings.QueueResetsName);
+
+    public Task<TakeResult> TakeAsync(TakeRequest request, CancellationToken ct)
+    {
+        GroupName.ThrowIfInvalid(request.Group);
+        if (request.Terms.Lock?.TotalMilliseconds < 1 || request.Terms.Lock > QueueRules.LockMax)
+        {
+            throw new BrokerException(BrokerErrorCode.InvalidRequest, "A lock must last from 1 ms to 1 hour.");
+        }
+
+        // Takes begin at changing partitions. Otherwise a long first one would starve the others.
+        if (request.Partitions is { Count: > 1 } all)
+        {
+            int first = (int)(StableHash.Mix((ulong)Interlocked.Increment(ref _takes)) % (ulong)all.Count);
+            request = request with { Partitions = [.. all.Skip(first), .. all.Take(first)] };
+        }
+        return new LongPoll(services, routes, request, ForwardsAll || !request.FindsLeaders).RunAsync(ct);
+    }
+
+    public async Task<IReadOnlyList<BrokerErrorCode>> SettleAsync(string group, IReadOnlyList<Settlement> settlements, CancellationToken ct)
+    {
+        GroupName.ThrowIfInvalid(group);
+        BrokerErrorCode[] outcomes = [.. settlements.Select(static _ => BrokerErrorCode.NotLeader)];
+        await routes.SettleRestAsync(group, settlements, outcomes, ct);
+        return outcomes;
+    }
+
+    public async Task<long> RedriveAsync(string group, TopicPartition partition, long first, long last, CancellationToken ct)
+    {
+        GroupName.ThrowIfInvalid(group);
+        OffsetSpan offsets = new(Math.Max(0, first), Math.Min(last, long.MaxValue - 1) + 1);
+        return (await routes.AskLeaderAsync(new QueueCall(group, [partition]) { Redrive = offsets }, ct)).Redriven;
+    }
+
+    public Task<bool> CreateAsync(string group, TopicId topic, CancellationToken ct) => StorageFaults.TranslateAsync(async () =>
+        (await services.Store.ListQueuesAsync(StoredIdOf(group), topic, ct)).Count == 0
+        && await StartAsync(group, topic, new Dictionary<int, long>(), ct));
+
+    public Task ResetAsync(string group, TopicId topic, IReadOnlyDictionary<int, long> offsets, CancellationToken ct) =>
+        StorageFaults.TranslateAsync(() => StartAsync(group, topic, offsets, ct));
+
+    public Task DeleteAsync(string group, TopicId? topic, CancellationToken ct) => StorageFaults.TranslateAsync(async () =>
+    {
+        await services.Store.DeleteQueuesAsync(StoredIdOf(group), topic, ResetsName, ct);
+        await FollowAsync();
+        return true;
+    });
+
+    public async Task<IReadOnlyDictionary<int, long>> FindStartsAsync(string group, TopicId topic, long start, CancellationToken ct)
+    {
+        Dictionary<int, long> offsets = [];
+        foreach (PartitionStatus log in await partitions.ReadAsync(topic, ct))
+        {
+            offsets[log.Partition.Partition] = await FindStartAsync(services.RulesOf(group), log, start, ct);
+        }
+        return offsets;
+    }
+
+    public async Task<IReadOnlyList<QueueStatus>> ListAsync(string? group, TopicId? topic, CancellationToken ct)
+    {
+        string? stored = group is null ? null : StoredIdOf(group);
+        IReadOnlyList<QueueRow> rows = await StorageFaults.TranslateAsync(() => services.Store.ListQueuesAsync(stored, topic, ct));
+        List<StoredQueue> queues = StoredQueue.AllOf(rows, services);
+        TopicPartition[] all = [.. queues.DistinctBy(queue => queue.Topic.Id).SelectMany(queue => queue.Rows.Select(row => row.Partition))];
+        Dictionary<TopicPartition, PartitionStatus> logs =
+            all.Length == 0 ? [] : (await partitions.ReadAsync(all, ct)).ToDictionary(p => p.Partition);
+        return
+        [
+            .. queues.Select(queue => queue.Describe(logs, services))
+                .OrderBy(queue => queue.Group, StringComparer.Ordinal).ThenBy(queue => queue.Topic.Name, StringComparer.Ordinal),
+        ];
+    }
+
+    private string StoredIdOf(string group)
+    {
+        GroupName.ThrowIfInvalid(group);
+        return services.StoredIdOf(group);
+    }
+
+    private async Task<bool> StartAsync(string group, TopicId topic, IReadOnlyDictionary<int, long> given, CancellationToken ct)
+    {
+        string stored = StoredIdOf(group);
+
+        // Another server may just have stored where the group starts.
+        await FollowAsync();
+        QueueRules rules = services.RulesOf(group);
+        IReadOnlyList<PartitionStatus> logs = await partitions.ReadAsync(topic, ct);
+        if (given.Keys.Any(partition => partition < 0 || partition >= logs.Count))
+        {
+            throw new BrokerException(BrokerErrorCode.UnknownPartition, $"The topic has the partitions 0 to {logs.Count - 1}.");
+        }
+        long start = rules.StartAt(services.Clock.GetUtcNow());
+        long[] offsets = new long[logs.Count];
+        for (int i = 0; i < offsets.Length; i++)
+        {
+            offsets[i] = given.GetValueOrDefault(i, -1) is >= 0 and long offset
+                ? Math.Max(offset, logs[i].LogStartOffset)
+                : await FindStartAsync(rules, logs[i], start, ct);
+        }
+        QueueStarts starts = new(stored, topic, offsets, [.. given.Keys.Order()], services.NewVersion(), ResetsName);
+        bool isNew = await services.Store.StartQueueAsync(starts, ct);
+        await FollowAsync();
+        return isNew;
+    }
+
+    private async Task<long> FindStartAsync(QueueRules rules, PartitionStatus log, long start, CancellationToken ct)
+    {
+        if (start == QueueStart.Earliest)
+        {
+            return log.LogStartOffset;
+        }
+        log.RequireEnd(services.Topics.Find(log.Partition.Topic)?.Name ?? "");
+        return start >= 0 && await partitions.FindTimeAsync(log, start, ct) is >= 0 and long found ? found
+            : rules.Isolation == IsolationLevel.ReadCommitted ? log.LastStableOffset
+            : log.HighWatermark;
+    }
+}

@@ -1,0 +1,83 @@
+using System.Runtime.InteropServices;
+
+namespace StreamHouse.Broker.Queues.State;
+
+/// <summary>The open records of each key, oldest first. Only the oldest is not blocked, and only while no record of its key is held.</summary>
+internal sealed class KeyLines
+{
+    private const int LineBytes = 96;
+
+    private readonly Dictionary<ulong, Line> _lines = [];
+    private readonly QueuePages _pages;
+
+    /// <summary>Lines up the open ranges. All must have their hashes.</summary>
+    public KeyLines(QueuePages pages)
+    {
+        _pages = pages;
+        foreach (QueueRange range in pages.All(RangeKind.Open))
+        {
+            if (range.HasKey)
+            {
+                pages.Put(Enter(range), isChange: false);
+            }
+        }
+        foreach (Line line in _lines.Values)
+        {
+            Review(line);
+        }
+    }
+
+    public long Bytes => ((long)_lines.Count * LineBytes) + ((long)_pages.RangesOf(RangeKind.Open) * sizeof(long));
+
+    /// <summary>Puts a record at the end of its line. Returns it, blocked unless it is the first.</summary>
+    public QueueRange Enter(in QueueRange range)
+    {
+        ref Line line = ref CollectionsMarshal.GetValueRefOrAddDefault(_lines, range.Key, out bool hasOlder);
+        line.Held += range.State == RangeState.Held ? 1 : 0;
+        if (hasOlder)
+        {
+            (line.Behind ??= new Queue<long>()).Enqueue(range.First);
+        }
+        else
+        {
+            line.Head = range.First;
+        }
+        return range with { IsBlocked = hasOlder };
+    }
+
+    /// <summary>Follows a change that the pages already have.</summary>
+    public void OnChanged(in QueueRange before, in QueueRange after)
+    {
+        ref Line line = ref CollectionsMarshal.GetValueRefOrNullRef(_lines, before.Key);
+        line.Held += (after.State == RangeState.Held ? 1 : 0) - (before.State == RangeState.Held ? 1 : 0);
+
+        // A record that ended behind the head is still in the line. After a redrive it is open, but has no key.
+        while (At(line.Head)?.Key != before.Key)
+        {
+            if (line.Behind?.TryDequeue(out line.Head) != true)
+            {
+                _lines.Remove(before.Key);
+                return;
+            }
+        }
+        Review(line);
+    }
+
+    private QueueRange? At(long offset) => _pages.Find(RangeKind.Open, offset, offset + 1);
+
+    private void Review(in Line line)
+    {
+        bool isBlocked = line.Held > 0;
+        if (At(line.Head) is { State: RangeState.Ready } head && head.IsBlocked != isBlocked)
+        {
+            _pages.Put(head with { IsBlocked = isBlocked }, isChange: false);
+        }
+    }
+
+    private struct Line
+    {
+        public long Head;
+        public int Held;
+        public Queue<long>? Behind;
+    }
+}

@@ -1,0 +1,94 @@
+using System.Runtime.InteropServices;
+
+namespace StreamHouse.Broker.Queues.State;
+
+/// <summary>The state of a range. The numbers are stored.</summary>
+internal enum RangeState : byte
+{
+    Finished = 0,
+    Ready = 1,
+    Held = 2,
+    Rejected = 3,
+    Dead = 4,
+}
+
+/// <summary>Why a record was rejected. The numbers are stored.</summary>
+internal enum RejectCause : byte
+{
+    Client = 0,
+    DeliveryLimit = 1,
+    UnreadableTime = 2,
+    DistantTime = 3,
+    UnreadableBatch = 4,
+}
+
+/// <summary>The kinds of ranges that can be found and counted. A range can be of several.</summary>
+internal enum RangeKind
+{
+    Open,
+    Takeable,
+    Held,
+    Rejected,
+    Dead,
+    Unhashed,
+}
+
+/// <summary>Adjacent offsets of one page in the same state. A range with a key has one offset.</summary>
+[StructLayout(LayoutKind.Auto)]
+internal readonly record struct QueueRange(long First, int Count, RangeState State)
+{
+    /// <summary>The key of a record that was not decoded.</summary>
+    public const ulong UnknownKey = 0;
+
+    /// <summary>The key of a record that has no order.</summary>
+    public const ulong NoKey = 1;
+
+    public byte Deliveries { get; init; }
+
+    /// <summary>When a ready range is due by the wall clock, or 0 if it is due. When a lock ends by the monotonic clock. In ms.</summary>
+    public long Time { get; init; }
+
+    public long Holder { get; init; }
+
+    public int LockMs { get; init; }
+
+    /// <summary>The hash of the record's key, or one of the constants.</summary>
+    public ulong Key { get; init; }
+
+    public RejectCause Cause { get; init; }
+
+    /// <summary>Whether another record of its key must be finished first. This is not stored.</summary>
+    public bool IsBlocked { get; init; }
+
+    public long End => First + Count;
+
+    public bool IsOpen => State is RangeState.Ready or RangeState.Held or RangeState.Rejected;
+
+    public bool HasKey => Key > NoKey;
+
+    /// <summary>A bit for each of its kinds.</summary>
+    public int Kinds => (IsOpen && Key == UnknownKey ? Bit(RangeKind.Unhashed) : 0) | State switch
+    {
+        RangeState.Ready => Bit(RangeKind.Open) | (Time == 0 && !IsBlocked ? Bit(RangeKind.Takeable) : 0),
+        RangeState.Held => Bit(RangeKind.Open) | Bit(RangeKind.Held),
+        RangeState.Rejected => Bit(RangeKind.Open) | Bit(RangeKind.Rejected),
+        RangeState.Dead => Bit(RangeKind.Dead),
+        _ => 0,
+    };
+
+    public static int Bit(RangeKind kind) => 1 << (int)kind;
+
+    /// <summary>Its part between two offsets.</summary>
+    public QueueRange Within(long first, long end) =>
+        this with { First = Math.Max(First, first), Count = (int)(Math.Min(End, end) - Math.Max(First, first)) };
+
+    /// <summary>The same records in another state, without a time or a holder.</summary>
+    public QueueRange As(RangeState state) => state == RangeState.Dead
+        ? new(First, Count, state) { Key = NoKey }
+        : new(First, Count, state) { Deliveries = Deliveries, Key = Key, IsBlocked = IsBlocked };
+
+    public bool IsContinuedBy(in QueueRange next) => !HasKey && End == next.First && this == next with { First = First, Count = Count };
+}
+
+/// <summary>A moment on both clocks, in ms. Due times use the wall clock, and locks the monotonic one.</summary>
+internal readonly record struct QueueTime(long Wall, long Monotonic);

@@ -1,0 +1,152 @@
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Storage.Metadata;
+
+/// <summary>Creates, resets and deletes queues. Each transaction first raises the cluster's version, so they run in turn.</summary>
+internal static class QueueAdminSql
+{
+    private const string OneQueue = QueueSql.OneQueue;
+
+    public static bool Start(SqlSession session, QueueStarts starts)
+    {
+        (string group, TopicId topic) = (starts.Group, starts.Topic);
+        ClusterVersion.Raise(session);
+        TopicSql.Require(session, topic);
+        AddGroup(session, group);
+        if (starts.Reset.Count > 0)
+        {
+            RequireEmpty(session, group);
+        }
+        bool isNew = QueueSql.List(session, group, topic).Count == 0;
+        if (isNew)
+        {
+            QueueSql.Add(session, group, topic, [.. starts.Offsets.Index()], starts.NewVersion);
+        }
+        else if (starts.Reset.Count > 0)
+        {
+            Reset(session, starts);
+        }
+        CountResets(session, starts.ResetsName, isNew || starts.Reset.Count == 0 ? 0 : 1);
+        return isNew;
+    }
+
+    public static bool Delete(SqlSession session, string group, TopicId? topic, string resetsName)
+    {
+        ClusterVersion.Raise(session);
+        if (!IsGroup(session, group))
+        {
+            throw new BrokerException(BrokerErrorCode.GroupNotFound, "There is no such share group.");
+        }
+        RequireEmpty(session, group);
+        TopicId[] topics = [.. QueueSql.List(session, group, topic).Select(row => row.Partition.Topic).Distinct().OrderBy(id => id.Value)];
+        if (topic is null)
+        {
+            session.Execute("DELETE FROM queue_groups WHERE group_id = @group", ("@group", group));
+        }
+        else if (topics.Length == 0)
+        {
+            throw QueueSql.Unknown();
+        }
+        foreach (TopicId id in topics)
+        {
+            LockRows(session, group, id);
+            session.Execute($"DELETE FROM queue_partitions WHERE {OneQueue}", ("@group", group), ("@topic", id.Value));
+            session.Execute($"DELETE FROM queue_pages WHERE {OneQueue}", ("@group", group), ("@topic", id.Value));
+        }
+        CountResets(session, resetsName, 1);
+        return true;
+    }
+
+    /// <summary>Makes an id that of a share group, unless it is. The caller has raised the cluster's version.</summary>
+    public static void AddGroup(SqlSession session, string group)
+    {
+        if (IsGroup(session, group))
+        {
+            return;
+        }
+        RequireKnown(session);
+        if (GroupSql.Find(session, group) is not null)
+        {
+            throw new BrokerException(
+                BrokerErrorCode.InconsistentGroupProtocol, "A consumer group has this id, so a queue cannot use it. Choose another group.");
+        }
+        session.Execute("INSERT INTO queue_groups (group_id) VALUES (@group)", ("@group", group));
+    }
+
+    public static bool IsGroup(SqlSession session, string group) =>
+        session.Scalar("SELECT 1 FROM queue_groups WHERE group_id = @group", ("@group", group)) is not null;
+
+    /// <summary>Adds to <see cref="ClusterSettings.QueueResets"/>. Its row also tells the servers that there are queues.</summary>
+    public static void CountResets(SqlSession session, string name, int resets) => session.Execute(
+        """
+        INSERT INTO cluster_settings (name, value) VALUES (@name, '1')
+        ON CONFLICT (name) DO UPDATE SET value = CAST(CAST(cluster_settings.value AS bigint) + @resets AS text)
+        """,
+        ("@name", name), ("@resets", resets));
+
+    /// <summary>Removes the queues of a deleted topic.</summary>
+    public static void Forget(SqlSession session, TopicId topic)
+    {
+        session.Execute("DELETE FROM queue_partitions WHERE topic_id = @topic", ("@topic", topic.Value));
+        session.Execute("DELETE FROM queue_pages WHERE topic_id = @topic", ("@topic", topic.Value));
+    }
+
+    /// <summary>Refuses a server that would let scheduled records expire.</summary>
+    public static void RefuseOlder(SqlSession session, Session process)
+    {
+        if (process is { KnowsQueues: false, IsAlone: false } && session.Scalar("SELECT 1 FROM queue_groups LIMIT 1") is not null)
+        {
+            throw new BrokerException(BrokerErrorCode.InvalidConfig, "The cluster has queues. Upgrade this server.");
+        }
+    }
+
+    // All versions rise, because the child of a split must wait for a reset parent again.
+    private static void Reset(SqlSession session, QueueStarts starts)
+    {
+        (string group, TopicId topic) = (starts.Group, starts.Topic);
+        LockRows(session, group, topic);
+        QueueSql.Add(session, group, topic, [.. starts.Reset.Select(partition => (partition, 0L))], starts.NewVersion);
+        session.Execute($"UPDATE queue_partitions SET version = version + 1 WHERE {OneQueue}", ("@group", group), ("@topic", topic.Value));
+        session.ExecuteMany(
+            $"""
+            UPDATE queue_partitions SET cursor_offset = @offset, start_offset = @offset,
+                   epoch = (SELECT l.epoch FROM partition_leases l WHERE l.topic_id = @topic AND l.partition = @partition),
+                   ready = 0, held = 0, waiting = 0, rejected = 0, dead = 0, expired = 0, is_full = 0
+             WHERE {QueueSql.OnePartition}
+            """,
+            starts.Reset, ["@group", "@topic", "@partition", "@offset"],
+            (partition, values) => (values[0], values[1], values[2], values[3]) = (group, topic.Value, partition, starts.Offsets[partition]));
+        session.ExecuteMany(
+            $"DELETE FROM queue_pages WHERE {QueueSql.OnePartition}", starts.Reset, ["@group", "@topic", "@partition"],
+            (partition, values) => (values[0], values[1], values[2]) = (group, topic.Value, partition));
+    }
+
+    private static void LockRows(SqlSession session, string group, TopicId topic) =>
+        session.Lock($"SELECT 1 FROM queue_partitions WHERE {OneQueue} ORDER BY partition", ("@group", group), ("@topic", topic.Value));
+
+    // A member is stored before it learns that it has joined, so the row decides.
+    private static void RequireEmpty(SqlSession session, string group)
+    {
+        if (!session.LockShared("SELECT 1 FROM queue_groups WHERE group_id = @group AND members IS NULL", ("@group", group)))
+        {
+            throw new BrokerException(BrokerErrorCode.GroupNotEmpty, GroupErrors.MessageOf(BrokerErrorCode.GroupNotEmpty));
+        }
+    }
+
+    private static void RequireKnown(SqlSession session)
+    {
+        if (session.Query(
+            $"""
+            SELECT agent_id FROM sessions WHERE knows_queues = 0 AND alone = 0
+            UNION ALL SELECT name FROM raft_nodes WHERE schema_version < {Migrations.WithQueues} AND state <> {(int)NodeState.Left}
+            """,
+            static row => row.Text(0)) is [string older, ..])
+        {
+            throw new BrokerException(BrokerErrorCode.UpgradeNeeded, $"Server '{older}' has a version without queues. Upgrade it.");
+        }
+    }
+}

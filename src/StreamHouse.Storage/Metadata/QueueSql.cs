@@ -1,0 +1,134 @@
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Queues;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Storage.Metadata;
+
+/// <summary>The leaders' transactions on <c>queue_partitions</c> and <c>queue_pages</c>. Rows are locked by topic, group and partition.</summary>
+internal static class QueueSql
+{
+    public const string OneQueue = "group_id = @group AND topic_id = @topic";
+
+    public const string OnePartition = $"{OneQueue} AND partition = @partition";
+
+    private const string Rows =
+        """
+        SELECT q.group_id, q.topic_id, q.partition, q.version, q.epoch, q.cursor_offset, q.start_offset,
+               q.ready, q.held, q.waiting, q.rejected, q.dead, q.expired, q.is_full
+          FROM queue_partitions q JOIN topics t ON t.id = q.topic_id AND t.deleted_at IS NULL
+        """;
+
+    private const string InOrder = "ORDER BY q.topic_id, q.group_id, q.partition";
+
+    public static List<QueueRow> List(SqlSession session, string? group, TopicId? topic) => (group, topic) switch
+    {
+        (null, null) => session.Query($"{Rows} {InOrder}", Map),
+        (null, { } id) => session.Query($"{Rows} WHERE topic_id = @topic {InOrder}", Map, ("@topic", id.Value)),
+        (_, null) => session.Query($"{Rows} WHERE group_id = @group {InOrder}", Map, ("@group", group)),
+        (_, { } id) => session.Query($"{Rows} WHERE {OneQueue} {InOrder}", Map, ("@group", group), ("@topic", id.Value)),
+    };
+
+    public static LoadedQueue Load(SqlSession session, QueueClaim claim)
+    {
+        (string, object?)[] key = [("@group", claim.Group), ("@topic", claim.Partition.Topic.Value), ("@partition", claim.Partition.Partition)];
+        if (!session.LockShared(
+            "SELECT 1 FROM partition_leases WHERE topic_id = @topic AND partition = @partition AND epoch = @epoch AND holder = @me",
+            key[1], key[2], ("@epoch", claim.Epoch), ("@me", claim.Holder)))
+        {
+            throw new BrokerException(BrokerErrorCode.NotLeader, "Another server leads the partition now. Retry.");
+        }
+        if (session.Scalar($"SELECT 1 FROM queue_partitions WHERE {OnePartition}", key) is null
+            && session.LockShared($"SELECT 1 FROM queue_partitions WHERE {OneQueue} AND partition = 0", key[0], key[1]))
+        {
+            Add(session, claim.Group, claim.Partition.Topic, [(claim.Partition.Partition, 0)], claim.NewVersion);
+        }
+        if (session.Execute($"UPDATE queue_partitions SET version = version + 1 WHERE {OnePartition}", key) == 0
+            || session.Query($"{Rows} WHERE {OnePartition}", Map, key) is not [QueueRow found])
+        {
+            throw Unknown();
+        }
+        List<StoredPage> pages = session.Query(
+            $"SELECT page, ranges FROM queue_pages WHERE {OnePartition} ORDER BY page", static row => new StoredPage(row.Long(0), row.Bytes(1)), key);
+        return new LoadedQueue(found, pages, session.Scalar("SELECT version FROM membership")!.Value);
+    }
+
+    public static bool[] Write(SqlSession session, IReadOnlyList<QueueWrite> writes)
+    {
+        int[] order =
+        [
+            .. Enumerable.Range(0, writes.Count).OrderBy(i => writes[i].Row.Partition.Topic.Value)
+                .ThenBy(i => writes[i].Row.Group, StringComparer.Ordinal).ThenBy(i => writes[i].Row.Partition.Partition),
+        ];
+        int[] stored = session.ExecuteMany(
+            $"""
+            UPDATE queue_partitions SET version = version + 1, epoch = @epoch, cursor_offset = @cursor, start_offset = @start,
+                   ready = @ready, held = @held, waiting = @waiting, rejected = @rejected, dead = @dead, expired = @expired, is_full = @full
+             WHERE {OnePartition} AND version = @version
+            """,
+            order,
+            [
+                "@group", "@topic", "@partition", "@version", "@epoch", "@cursor", "@start",
+                "@ready", "@held", "@waiting", "@rejected", "@dead", "@expired", "@full",
+            ],
+            (i, values) =>
+            {
+                QueueRow row = writes[i].Row;
+                BindKey(row, values);
+                (values[3], values[4], values[5], values[6]) = (row.Version, row.Epoch, row.Cursor, row.StartOffset);
+                (values[7], values[8], values[9], values[10], values[11], values[12]) = row.Counts;
+                values[13] = row.IsFull ? 1 : 0;
+            });
+        Array.Sort(order, stored);
+        WritePages(session, [.. writes.Where((_, i) => stored[i] == 1).SelectMany(write => write.Pages.Select(page => (write.Row, page)))]);
+        return Array.ConvertAll(stored, rows => rows == 1);
+    }
+
+    /// <summary>Adds the rows that are missing.</summary>
+    public static void Add(SqlSession session, string group, TopicId topic, IReadOnlyList<(int Partition, long Offset)> starts, long version) =>
+        session.ExecuteMany(
+            """
+            INSERT INTO queue_partitions (group_id, topic_id, partition, version, epoch, cursor_offset, start_offset)
+            SELECT @group, topic_id, partition, @version, epoch, @offset, @offset
+              FROM partition_leases WHERE topic_id = @topic AND partition = @partition
+            ON CONFLICT (topic_id, group_id, partition) DO NOTHING
+            """,
+            starts, ["@group", "@topic", "@partition", "@offset", "@version"],
+            (start, values) =>
+            {
+                (values[0], values[1], values[4]) = (group, topic.Value, version);
+                (values[2], values[3]) = start;
+            });
+
+    public static BrokerException Unknown() => new(BrokerErrorCode.UnknownQueue, "The group has no queue of this topic. Create the queue first.");
+
+    private static void WritePages(SqlSession session, List<(QueueRow Row, StoredPage Page)> pages)
+    {
+        session.ExecuteMany(
+            $"DELETE FROM queue_pages WHERE {OnePartition} AND page = @page",
+            pages.FindAll(static one => one.Page.Ranges.Length == 0), ["@group", "@topic", "@partition", "@page"],
+            static (one, values) =>
+            {
+                BindKey(one.Row, values);
+                values[3] = one.Page.Number;
+            });
+        session.ExecuteMany(
+            """
+            INSERT INTO queue_pages (group_id, topic_id, partition, page, ranges) VALUES (@group, @topic, @partition, @page, @ranges)
+            ON CONFLICT (topic_id, group_id, partition, page) DO UPDATE SET ranges = excluded.ranges
+            """,
+            pages.FindAll(static one => one.Page.Ranges.Length > 0), ["@group", "@topic", "@partition", "@page", "@ranges"],
+            static (one, values) =>
+            {
+                BindKey(one.Row, values);
+                (values[3], values[4]) = one.Page;
+            });
+    }
+
+    private static void BindKey(QueueRow row, object?[] values) =>
+        (values[0], values[1], values[2]) = (row.Group, row.Partition.Topic.Value, row.Partition.Partition);
+
+    private static QueueRow Map(SqlRow row) => new(
+        row.Text(0), new TopicPartition(new TopicId(row.Guid(1)), row.Int(2)), row.Long(3), row.Long(4), row.Long(5), row.Long(6),
+        new QueueCounts(row.Long(7), row.Long(8), row.Long(9), row.Long(10), row.Long(11), row.Long(12)), row.Int(13) == 1);
+}
