@@ -41,7 +41,7 @@ internal sealed class AgentRole : IRole
         await (_quorums?.OpenAsync(Engine.Core.Start.ClusterId, ct) ?? Task.CompletedTask);
     }
 
-    public void Start() => Leader.Start(Engine.Core.Leadership);
+    public void Start() => Leader.Start(Engine.Core.Leadership, Engine.Parts.Cluster);
 
     public Task JoinAsync(IReadOnlyDictionary<string, string> endpoints, CancellationToken ct) => _member.JoinAsync(endpoints, ct);
 

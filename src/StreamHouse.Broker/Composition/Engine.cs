@@ -36,7 +36,7 @@ internal sealed class Engine
             core.Ports.PeerCalls is { } peers ? new ClaimSender(Coordinator, peers, shards.FindOtherCoordinator) : Coordinator);
         (Monitor, Server) = ComposeReports();
         Recovery = core.Ports.Exports is { } exports ? new RecoveryParts(core, parts, exports) : null;
-        Links = new LinkParts(core, parts, Recovery?.Admin);
+        Links = new LinkParts(core, parts, Recovery?.Admin, Queues.Requests.FollowAsync);
         Splitting = new SplitParts(core, parts);
         Balance = new BalanceParts(core, parts, Splits);
     }

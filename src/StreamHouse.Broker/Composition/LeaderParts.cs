@@ -2,7 +2,9 @@ using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Compaction;
 using StreamHouse.Broker.Lifecycle;
 using StreamHouse.Broker.Merging;
+using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Reading;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
 
 namespace StreamHouse.Broker.Composition;
@@ -43,13 +45,14 @@ internal sealed class LeaderParts
     public LifecycleWorkers? Lifecycle { get; private set; }
 
     /// <param name="fleet">This process in its fleet. Null for a unified server.</param>
-    public void Start(Leadership? fleet)
+    public void Start(Leadership? fleet, ICluster cluster)
     {
         BrokerStart start = _core.Start;
         Merger?.Start(_core.Loops);
         Compactor?.Start(_core.Loops);
         Lifecycle = new LifecycleWorkers(
-            _core.Ports, _core.Options.Lifecycle, start.ClusterId, Writes.Led, start.Milestones, _core.Storage.Objects, fleet, _core.Loops);
+            _core.Ports, _core.Options.Lifecycle, start.ClusterId, Writes.Led, start.Milestones, _core.Storage.Objects, fleet,
+            new QueueRows(_core.Ports.Metadata, cluster), _core.Loops);
     }
 
     public async Task StopAsync(StopSteps steps)

@@ -15,12 +15,15 @@ namespace StreamHouse.Broker.Composition;
 /// </summary>
 internal sealed class LinkParts
 {
-    public LinkParts(CoreParts core, RoleParts parts, IRecovery? recovery)
+    public LinkParts(CoreParts core, RoleParts parts, IRecovery? recovery, Func<Task> followQueues)
     {
         LinkServices services = new(
             core.Ports, core.Options.Regions, core.Catalog, core.Buffers, core.Loops, parts.AgentGroup ?? "", core.Logger<LinkKeeper>())
         {
             Probe = new(core.Tiered, new(core.Ports.Metadata, core.Barrier), core.Buffers, core.Options.DecompressedBatchBytesMax, core.Ports.Clock),
+            KnowsQueues = () => parts.Follower?.View.Nodes.All(static n => n.Session.KnowsQueues) != false,
+            ListQueuesAsync = new QueueRows(core.Ports.Metadata, parts.Cluster).ListAsync,
+            FollowQueuesAsync = followQueues,
             IsUpgraded = () => parts.Follower?.View.Nodes.Any(
                 static n => Version.TryParse(n.Session.Version, out Version? version) && version is { Major: 0, Minor: < 6 }) != true,
         };

@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Elasticity.Splitting;
+using StreamHouse.Broker.Metadata;
 
 namespace StreamHouse.Broker.Composition;
 
@@ -18,7 +19,7 @@ internal sealed class SplitParts
         };
         Admin = new SplitAdmin(
             ports.Metadata, core.Catalog, parts.Topics, parts.Partitions, core.Judge, parts.AgentGroup ?? "", late,
-            core.Options.DecompressedBatchBytesMax, core.Logger<SplitAdmin>());
+            new QueueRows(ports.Metadata, parts.Cluster), core.Options.DecompressedBatchBytesMax, core.Logger<SplitAdmin>());
         Keeper = new SplitKeeper(
             ports.Metadata, core.Catalog, parts.Topics, parts.Writes.Led, parts.Writes.Uploads, core.Options.Splits, ports.Clock,
             core.Logger<SplitKeeper>(), core.Latch);

@@ -74,7 +74,7 @@ internal sealed class UnifiedRole : IRole
 
     public void Start()
     {
-        Leader.Start(fleet: null);
+        Leader.Start(fleet: null, Engine.Parts.Cluster);
         _groups.Start();
     }
 

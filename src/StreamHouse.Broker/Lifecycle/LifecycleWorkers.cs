@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Clocks;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Health;
+using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Recovery.Ownership;
 using StreamHouse.Broker.Segments;
@@ -26,14 +27,15 @@ internal sealed class LifecycleWorkers : IAsyncDisposable
     /// <param name="fleet">This process in its fleet. Null for a unified server.</param>
     public LifecycleWorkers(
         BrokerPorts ports, LifecycleOptions options, Guid clusterId, LedPartitions partitions, Milestones milestones, StoreHealth objects,
-        Leadership? fleet, BackgroundLoops loops)
+        Leadership? fleet, QueueRows queues, BackgroundLoops loops)
     {
         _lease = fleet is null ? null : new MaintenanceLease(ports.Metadata, fleet, objects, options, ports.Loggers.CreateLogger<MaintenanceLease>());
         RetentionWorker retention = new(
             new LocalLogDirectory(partitions), ports.Metadata, options, ports.Clock, ports.Metrics, ports.Loggers.CreateLogger<RetentionWorker>())
         {
             MayPrune = TryHoldAsync,
-            FindKept = ct => UnreadRecords.FindAsync(ports.Metadata, ct),
+            FindKept = ct => UnreadRecords.FindAsync(ports.Metadata, queues.ListAsync, ct),
+            Queues = queues,
         };
         _collector = new ObjectCollector(
             clusterId, ports.Metadata, ports.Objects, options, ports.Clock, ports.Random, ports.Metrics,

@@ -25,7 +25,9 @@ internal static class RetentionPolicy
     /// <param name="now">Current time, compared with the records' timestamps.</param>
     /// <param name="logStart">The current log start.</param>
     /// <param name="highWatermark">Readers see offsets below it.</param>
-    public static long LogStart(IReadOnlyList<SegmentRow> segments, TopicConfig config, DateTimeOffset now, long logStart, long highWatermark)
+    public static long LogStart(
+        IReadOnlyList<SegmentRow> segments, TopicConfig config, DateTimeOffset now, long logStart, long highWatermark,
+        ScheduledRecords? scheduled = null)
     {
         long excess = Excess(segments, config);
         long start = logStart;
@@ -35,7 +37,7 @@ internal static class RetentionPolicy
 
             // Like Kafka: remove a slice only if the remaining size is still at least the limit.
             bool tooMuch = excess >= segment.Length;
-            if (segment.EndOffset > highWatermark || !(tooMuch || IsExpired(segment, config, now)))
+            if (segment.EndOffset > highWatermark || !(tooMuch || IsExpired(segment, config, now, scheduled?.ExtraAgeOf(segment) ?? 0)))
             {
                 break;
             }
@@ -49,13 +51,13 @@ internal static class RetentionPolicy
     /// Whether all records of a slice are older than <c>retention.ms</c>. Producers' clocks can be wrong: if the largest timestamp is negative or in
     /// the future, the commit time counts instead. Otherwise one bad record would keep all later records forever.
     /// </summary>
-    public static bool IsExpired(SegmentRow segment, TopicConfig config, DateTimeOffset now)
+    public static bool IsExpired(SegmentRow segment, TopicConfig config, DateTimeOffset now, long extraAgeMs = 0)
     {
         long nowMs = now.ToUnixTimeMilliseconds();
         long written = segment.MaxTimestamp >= 0 && segment.MaxTimestamp <= nowMs
             ? segment.MaxTimestamp : segment.CommittedAt.ToUnixTimeMilliseconds();
         long ageMax = AgeMax(config);
-        return ageMax >= 0 && nowMs - written > ageMax;
+        return ageMax >= 0 && nowMs - written - extraAgeMs > ageMax;
     }
 
     private static long Excess(IReadOnlyList<SegmentRow> segments, TopicConfig config)

@@ -19,6 +19,7 @@ public sealed class RetentionWorker
     private readonly BrokerMetrics _metrics;
     private readonly ILogger<RetentionWorker> _logger;
     private IReadOnlyDictionary<TopicPartition, long>? _kept;
+    private ScheduledRecords? _scheduled;
     private bool _hasWarned;
 
     /// <summary>Creates the worker. <see cref="RunOnceAsync"/> runs it.</summary>
@@ -40,11 +41,14 @@ public sealed class RetentionWorker
     /// <summary>Finds the offsets that log starts must not pass. A pass calls it once, if something has expired.</summary>
     public Func<CancellationToken, Task<IReadOnlyDictionary<TopicPartition, long>>>? FindKept { get; init; }
 
+    /// <summary>The queues, whose scheduled records live longer.</summary>
+    internal QueueRows? Queues { get; init; }
+
     /// <summary>Runs one pass over all led partitions, then prunes the manifest.</summary>
     public async Task RunOnceAsync(CancellationToken ct)
     {
         DateTimeOffset now = ReadClock();
-        _kept = null;
+        (_kept, _scheduled) = (null, null);
         foreach (LedPartition partition in _logs.LedPartitions)
         {
             await RetireAsync(partition, now, ct);
@@ -139,6 +143,11 @@ public sealed class RetentionWorker
         LedPartition partition, long start, IReadOnlyList<SegmentRow> segments, DateTimeOffset now, CancellationToken ct)
     {
         long wanted = RetentionPolicy.LogStart(segments, partition.Config, now, start, partition.HighWatermark);
+        if (wanted > start && Queues is not null)
+        {
+            _scheduled ??= await ScheduledRecords.FindAsync(Queues, ct);
+            wanted = RetentionPolicy.LogStart(segments, partition.Config, now, start, partition.HighWatermark, _scheduled);
+        }
         if (wanted > start && FindKept is not null && (_kept ??= await FindKept(ct)).TryGetValue(partition.Partition, out long kept))
         {
             wanted = Math.Min(wanted, kept);

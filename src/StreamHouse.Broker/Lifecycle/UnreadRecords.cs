@@ -8,7 +8,8 @@ namespace StreamHouse.Broker.Lifecycle;
 internal static class UnreadRecords
 {
     /// <summary>Returns the first such offset of each partition that has one.</summary>
-    public static async Task<IReadOnlyDictionary<TopicPartition, long>> FindAsync(IMetadataStore metadata, CancellationToken ct)
+    public static async Task<IReadOnlyDictionary<TopicPartition, long>> FindAsync(
+        IMetadataStore metadata, Func<CancellationToken, Task<IReadOnlyList<QueueRow>>> listQueues, CancellationToken ct)
     {
         HashSet<TopicId> keeping = [.. (await metadata.ReadLinksAsync(ct)).Mirrors.Where(m => m.KeepsUnread).Select(m => m.Topic)];
         if (keeping.Count == 0)
@@ -17,7 +18,9 @@ internal static class UnreadRecords
         }
         Dictionary<TopicPartition, long> promoted =
             (await metadata.ReadLinkProgressAsync(null, ct)).Promotions.ToDictionary(p => p.Partition, p => p.Offset);
-        return (await metadata.ListOffsetsAsync(ct)).Where(IsKept).GroupBy(o => o.Partition).ToDictionary(p => p.Key, p => p.Min(o => o.Offset));
+        IEnumerable<CommittedOffset> starts = (await listQueues(ct)).Select(row => new CommittedOffset(row.Group, row.Partition, row.StartOffset));
+        return (await metadata.ListOffsetsAsync(ct)).Concat(starts)
+            .Where(IsKept).GroupBy(o => o.Partition).ToDictionary(p => p.Key, p => p.Min(o => o.Offset));
 
         bool IsKept(CommittedOffset o) =>
             keeping.Contains(o.Partition.Topic) && o.Offset >= 0 && o.Offset < promoted.GetValueOrDefault(o.Partition, long.MaxValue);

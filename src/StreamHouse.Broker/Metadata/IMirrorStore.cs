@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
 
@@ -96,4 +97,8 @@ public sealed record CopiedOffset(string Group, TopicPartition Partition, long O
 {
     /// <summary>Like <see cref="ObjectCommit.StampMs"/>. The offset expires by it.</summary>
     public long? StampMs { get; init; }
+
+    /// <summary>Whether it is the start offset of a queue. Older nodes refuse the field, so it is sent only if it is set.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsOfQueue { get; init; }
 }

@@ -36,7 +36,11 @@ public interface IQueueStore
 /// <param name="Counts">The records below the cursor.</param>
 /// <param name="IsFull">Whether the cursor has stopped at a limit.</param>
 public sealed record QueueRow(
-    string Group, TopicPartition Partition, long Version, long Epoch, long Cursor, long StartOffset, QueueCounts Counts, bool IsFull);
+    string Group, TopicPartition Partition, long Version, long Epoch, long Cursor, long StartOffset, QueueCounts Counts, bool IsFull)
+{
+    /// <summary>Whether it follows the source of a mirror. The first take ends that.</summary>
+    public bool IsCopied { get; init; }
+}
 
 /// <summary>The encoded ranges of 512 offsets. Without bytes, a write deletes the page.</summary>
 public sealed record StoredPage(long Number, byte[] Ranges);

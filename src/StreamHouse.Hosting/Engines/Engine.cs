@@ -22,6 +22,7 @@ using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Audit;
 using StreamHouse.Services.Security.Limits;
+using StreamHouse.Services.Security.Rules;
 using StreamHouse.Services.Settings;
 using StreamHouse.Services.Starting;
 using StreamHouse.Services.Tracing;
@@ -157,6 +158,7 @@ internal sealed class Engine : IAsyncDisposable
             CacheReads = OpenCache(host, metrics, undo),
             Tracer = tracer,
             Payloads = registry.Payloads,
+            MayCopyRecords = async (source, target) => RecordRules.MayCopy(await access.Rules.ReadAsync(CancellationToken.None), source, target),
             Exports = stores.Snapshots is not { } snapshots ? null : new TableExports(snapshots, RecoveryKeys.Read(settings.Get<RecoveryOptions>()), clock)
             {
                 LeadsMetadata = host.Node is { } member ? () => member.LeadsMetadata : null,

@@ -55,8 +55,7 @@ internal sealed class RecordReplayer(IBroker broker, BrowsingTurns turns, Respon
     // Otherwise a replay into another topic would reveal the masked parts.
     private static void CheckMasks(AccessRules rules, string source, string target)
     {
-        RecordRules? from = rules.Records.GetValueOrDefault(source), to = rules.Records.GetValueOrDefault(target);
-        if (from?.Masks is { } masks && (to?.Masks?.Covers(masks) != true || to.Schema != from.Schema))
+        if (!RecordRules.MayCopy(rules, source, target))
         {
             throw BrowsingServices.Invalid($"'{source}' has masks. Give '{target}' the same masks and the same schema first.");
         }

@@ -8,7 +8,6 @@ namespace StreamHouse.Storage.Checkpoints;
 /// <summary>Exports the tables of <see cref="MetadataTable.All"/>. So a new table is in every checkpoint, unless it is left out here.</summary>
 internal sealed class TableExport(SnapshotReader read, Guid hold, RecoveryKey? key) : ITableExport
 {
-    private const string Offsets = "group_offsets";
     private const string Rules = "access_rules";
     private const string IsOfUser = "(id LIKE 'user:%' OR id LIKE 'logouts:%')";
 
@@ -21,6 +20,9 @@ internal sealed class TableExport(SnapshotReader read, Guid hold, RecoveryKey? k
         "sessions", "maintenance", "topic_usage", "usage_reports", "holds", "raft_cluster", "raft_nodes", "object_copies", "control_objects",
         "balance_steps",
     ];
+
+    // What the groups have read. It must not be newer than the records that they have written.
+    private static readonly string[] Progress = [.. BranchSql.OfGroups, "queue_groups"];
 
     private readonly PartSpool _spool = new();
 
@@ -57,11 +59,8 @@ internal sealed class TableExport(SnapshotReader read, Guid hold, RecoveryKey? k
             throw new MetadataUnavailableException("This server's view of the metadata lacks the hold of the checkpoint.");
         }
         var takenAt = DateTimeOffset.FromUnixTimeMilliseconds(session.Scalar($"SELECT {session.Dialect.Now}")!.Value);
-        if (session.Scalar("SELECT max(version) FROM schema_version") != Migrations.Current)
-        {
-            throw new MetadataUnavailableException("The metadata has the schema of another version. Finish the upgrade.");
-        }
-        foreach (MetadataTable table in MetadataTable.All.Where(t => t.Name != Offsets && !LeftOut.Contains(t.Name)))
+        RequireOwnSchema(session);
+        foreach (MetadataTable table in MetadataTable.All.Where(t => !Progress.Contains(t.Name) && !LeftOut.Contains(t.Name)))
         {
             string condition = table.Name switch { "objects" => "deleted_at IS NULL", Rules => $"id <> 'secret' AND NOT {IsOfUser}", _ => "1 = 1" };
             Add(session, table.Name, condition, encrypting: null, ct);
@@ -82,9 +81,18 @@ internal sealed class TableExport(SnapshotReader read, Guid hold, RecoveryKey? k
         return new(takenAt, _version, hasEarlyOffsets ? _marks! with { Logs = MarkSql.Read(session).Logs } : _marks!, contents);
     }
 
+    private static void RequireOwnSchema(SqlSession session)
+    {
+        if (session.Scalar("SELECT max(version) FROM schema_version") != Migrations.Current)
+        {
+            throw new MetadataUnavailableException("The metadata has the schema of another version. Finish the upgrade.");
+        }
+    }
+
     private bool AddOffsets(SqlSession session, CancellationToken ct)
     {
-        Add(session, Offsets, "1 = 1", encrypting: null, ct);
+        RequireOwnSchema(session);
+        Array.ForEach(Progress, table => Add(session, table, "1 = 1", encrypting: null, ct));
         (_marks, _version) = (MarkSql.Read(session), session.Scalar("SELECT version FROM membership")!.Value);
         return true;
     }

@@ -17,11 +17,12 @@ internal sealed class TopicRows : ITopicRows
         {
             // The time of an object's row changes when it is released. Old offsets must not expire at once.
             session.Execute("UPDATE segments SET committed_at = coalesce(committed_at, (SELECT changed_at FROM objects WHERE id = object_id))");
-            session.Execute("DELETE FROM group_offsets WHERE topic_id <> @id", ("@id", topic.Id.Value));
+            Array.ForEach(BranchSql.OfGroups, table => session.Execute($"DELETE FROM {table} WHERE topic_id <> @id", ("@id", topic.Id.Value)));
             session.Execute($"UPDATE group_offsets SET committed_at = {session.Dialect.Now}");
             LostTails.Cut(session);
         });
-        Groups = database.Session.Query("SELECT DISTINCT group_id FROM group_offsets ORDER BY 1", static row => row.Text(0));
+        Groups = database.Session.Query(
+            "SELECT group_id FROM group_offsets UNION SELECT group_id FROM queue_partitions ORDER BY 1", static row => row.Text(0));
     }
 
     public TopicDescription Topic { get; }
@@ -49,8 +50,11 @@ internal sealed class TopicRows : ITopicRows
 
     public IEnumerable<byte[]> ReadPages(IReadOnlyList<string> groups)
     {
-        _database.Session.ExecuteMany(
-            "DELETE FROM group_offsets WHERE group_id = @group", [.. Groups.Except(groups)], ["@group"], static (group, values) => values[0] = group);
+        foreach (string table in BranchSql.OfGroups)
+        {
+            _database.Session.ExecuteMany(
+                $"DELETE FROM {table} WHERE group_id = @group", [.. Groups.Except(groups)], ["@group"], static (group, values) => values[0] = group);
+        }
         return BranchSql.Copied.SelectMany(copied => RowPage.Encode(_database.Session, copied.Table, copied.Columns, "1 = 1")).Select(p => p.Page.ToArray());
     }
 
@@ -74,7 +78,7 @@ internal sealed class TopicRows : ITopicRows
             return page.Table switch
             {
                 "cluster" or "transactional_ids" => page.ReadRows(),
-                "group_offsets" when _id is null => page.ReadRows(),
+                _ when _id is null && BranchSql.OfGroups.Contains(page.Table) => page.ReadRows(),
                 "objects" when _objects.Count > 0 => page.ReadRows().Where(row => _objects.Remove(Guid.Parse((string)row[id]!))),
                 _ when _id is null || !page.MayContain(_id) => [],
                 "topics" => page.ReadRows().Where(row => _id.Equals(row[id])),

@@ -25,7 +25,15 @@ internal static class BranchSql
         ("leader_epochs", ["partition", "epoch", "start_offset"]),
         ("aborted_transactions", ["partition", "last_offset", "producer_id", "first_offset", "stable_offset"]),
         ("group_offsets", ["group_id", "partition", "offset", "leader_epoch", "metadata", "committed_at"]),
+        ("queue_partitions",
+        [
+            "group_id", "partition", "version", "epoch", "cursor_offset", "start_offset", "ready", "held", "waiting", "rejected", "dead", "expired",
+        ]),
+        ("queue_pages", ["group_id", "partition", "page", "ranges"]),
     ];
+
+    /// <summary>The tables with what each group has read of each partition.</summary>
+    public static readonly string[] OfGroups = ["group_offsets", "queue_partitions", "queue_pages"];
 
     public static bool Begin(SqlSession session, TopicDescription topic, TopicId source)
     {
@@ -82,6 +90,7 @@ internal static class BranchSql
             ("@last", last), version, id);
         session.Execute("UPDATE topics SET name = @name, deleted_at = NULL, kept_in = NULL, changed = @version WHERE id = @id", name, version, id);
         session.Execute("DELETE FROM holds WHERE id = @id", id);
+        QueueCopySql.AdoptBranch(session, topic.Id);
         return replicas is null || ReplicaSql.Place(session, topic.Id, topic.Partitions, replicas);
     }
 

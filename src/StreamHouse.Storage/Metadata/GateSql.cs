@@ -42,6 +42,12 @@ internal static class GateSql
             session.Execute(
                 $"""UPDATE group_offsets SET "offset" = @end, leader_epoch = -1 WHERE {OnePartition} AND "offset" > @end""",
                 topic, partition, ("@end", change.EndOffset));
+            session.Execute(
+                $"""
+                UPDATE queue_partitions SET cursor_offset = @end, start_offset = @end, version = version + 1
+                 WHERE {OnePartition} AND start_offset > @end
+                """,
+                topic, partition, ("@end", change.EndOffset));
         }
         return gate;
     }

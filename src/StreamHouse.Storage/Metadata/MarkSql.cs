@@ -20,6 +20,7 @@ internal static class MarkSql
         session,
         """
         SELECT count(*) || ' ' || sum(("offset" % 1000000007 + 2) * ("offset" % 1000000007 + 2 + partition) % 1000000007) FROM group_offsets
+        UNION ALL SELECT count(*) || ' queues ' || sum(version % 1000000007) FROM queue_partitions HAVING count(*) > 0
         """);
 
     private static string Hash(SqlSession session, string query) => Convert.ToHexStringLower(

@@ -617,6 +617,7 @@ internal static class Migrations
             dead          bigint NOT NULL DEFAULT 0,
             expired       bigint NOT NULL DEFAULT 0,
             is_full       integer NOT NULL DEFAULT 0,
+            copied        integer NOT NULL DEFAULT 0,
             PRIMARY KEY (topic_id, group_id, partition)){d.HotTable}
         """,
         "CREATE INDEX queue_partitions_group ON queue_partitions (group_id)",

@@ -66,6 +66,7 @@ internal static class MirrorSql
             """,
             [.. kept.Where(k => k.Partition < topic.Partitions)], ["@id", "@replaced", "@partition", "@min", "@max"],
             (k, values) => (values[0], values[1], values[2], values[3], values[4]) = (topic.Id.Value, replaced?.Value, k.Partition, k.Min, k.Max));
+        QueueCopySql.Keep(session, topic.Id, replaced, [.. kept.Where(k => k.Partition < topic.Partitions)], isReset);
 
         // The source may have got partitions that the replaced topic never had.
         StartLocalGroups(
@@ -116,6 +117,7 @@ internal static class MirrorSql
             id);
         int mark = mirror.InheritsOffsets ? Inherited : Copied;
         session.Execute($"UPDATE group_offsets SET copied = {mark}, leader_epoch = -1 WHERE topic_id = @id", id);
+        session.Execute("UPDATE queue_partitions SET copied = 1 WHERE topic_id = @id", id);
         return true;
     }
 
@@ -174,15 +176,18 @@ internal static class MirrorSql
 
     public static bool CopyOffsets(SqlSession session, IReadOnlyList<CopiedOffset> offsets)
     {
+        List<CopiedOffset[]> queues = QueueCopySql.Plan(session, offsets);
+
         // The locks keep a promotion from passing between the check and the commit.
         HashSet<TopicId> copying =
         [
             .. offsets.Select(o => o.Partition.Topic).Distinct().OrderBy(t => t.Value).Where(
                 t => session.LockShared("SELECT 1 FROM mirrors WHERE topic_id = @id AND promoted_partitions = 0", ("@id", t.Value))),
         ];
+        queues.FindAll(starts => copying.Contains(starts[0].Partition.Topic)).ForEach(starts => QueueCopySql.Copy(session, starts));
         CopiedOffset[] ordered =
         [
-            .. offsets.Where(o => copying.Contains(o.Partition.Topic)).OrderBy(o => o.Group, StringComparer.Ordinal)
+            .. offsets.Where(o => !o.IsOfQueue && copying.Contains(o.Partition.Topic)).OrderBy(o => o.Group, StringComparer.Ordinal)
                 .ThenBy(o => o.Partition, TopicPartition.KeyOrder),
         ];
         session.ExecuteMany(

@@ -53,9 +53,7 @@ internal static class QueueAdminSql
         }
         foreach (TopicId id in topics)
         {
-            LockRows(session, group, id);
-            session.Execute($"DELETE FROM queue_partitions WHERE {OneQueue}", ("@group", group), ("@topic", id.Value));
-            session.Execute($"DELETE FROM queue_pages WHERE {OneQueue}", ("@group", group), ("@topic", id.Value));
+            DeleteRows(session, group, id);
         }
         CountResets(session, resetsName, 1);
         return true;
@@ -88,6 +86,13 @@ internal static class QueueAdminSql
         """,
         ("@name", name), ("@resets", resets));
 
+    public static void DeleteRows(SqlSession session, string group, TopicId topic)
+    {
+        LockRows(session, group, topic);
+        session.Execute($"DELETE FROM queue_partitions WHERE {OneQueue}", ("@group", group), ("@topic", topic.Value));
+        session.Execute($"DELETE FROM queue_pages WHERE {OneQueue}", ("@group", group), ("@topic", topic.Value));
+    }
+
     /// <summary>Removes the queues of a deleted topic.</summary>
     public static void Forget(SqlSession session, TopicId topic)
     {
@@ -104,6 +109,32 @@ internal static class QueueAdminSql
         }
     }
 
+    /// <summary>Lets partitions begin anew at offsets. A copy from a mirror's source changes only the rows that follow that source.</summary>
+    public static void Restart(SqlSession session, string group, TopicId topic, IReadOnlyList<(int Partition, long Offset)> starts, bool isCopy)
+    {
+        int[] changed = session.ExecuteMany(
+            $"""
+            UPDATE queue_partitions SET cursor_offset = @offset, start_offset = @offset, {(isCopy ? "version = version + 1" : "copied = 0")},
+                   epoch = (SELECT l.epoch FROM partition_leases l WHERE l.topic_id = @topic AND l.partition = @partition),
+                   ready = 0, held = 0, waiting = 0, rejected = 0, dead = 0, expired = 0, is_full = 0
+             WHERE {QueueSql.OnePartition} {(isCopy ? "AND copied = 1" : "")}
+            """,
+            starts, ["@group", "@topic", "@partition", "@offset"],
+            (start, values) => (values[0], values[1], values[2], values[3]) = (group, topic.Value, start.Partition, start.Offset));
+        session.ExecuteMany(
+            $"DELETE FROM queue_pages WHERE {QueueSql.OnePartition}", [.. starts.Where((_, i) => changed[i] == 1)],
+            ["@group", "@topic", "@partition"],
+            (start, values) => (values[0], values[1], values[2]) = (group, topic.Value, start.Partition));
+    }
+
+    /// <summary>Names a server that has no queues. A stopped node of a Raft cluster counts.</summary>
+    public static string? FindOlderServer(SqlSession session) => session.Query(
+        $"""
+        SELECT agent_id FROM sessions WHERE knows_queues = 0 AND alone = 0
+        UNION ALL SELECT name FROM raft_nodes WHERE schema_version < {Migrations.WithQueues} AND state <> {(int)NodeState.Left}
+        """,
+        static row => row.Text(0)).FirstOrDefault();
+
     // All versions rise, because the child of a split must wait for a reset parent again.
     private static void Reset(SqlSession session, QueueStarts starts)
     {
@@ -111,18 +142,7 @@ internal static class QueueAdminSql
         LockRows(session, group, topic);
         QueueSql.Add(session, group, topic, [.. starts.Reset.Select(partition => (partition, 0L))], starts.NewVersion);
         session.Execute($"UPDATE queue_partitions SET version = version + 1 WHERE {OneQueue}", ("@group", group), ("@topic", topic.Value));
-        session.ExecuteMany(
-            $"""
-            UPDATE queue_partitions SET cursor_offset = @offset, start_offset = @offset,
-                   epoch = (SELECT l.epoch FROM partition_leases l WHERE l.topic_id = @topic AND l.partition = @partition),
-                   ready = 0, held = 0, waiting = 0, rejected = 0, dead = 0, expired = 0, is_full = 0
-             WHERE {QueueSql.OnePartition}
-            """,
-            starts.Reset, ["@group", "@topic", "@partition", "@offset"],
-            (partition, values) => (values[0], values[1], values[2], values[3]) = (group, topic.Value, partition, starts.Offsets[partition]));
-        session.ExecuteMany(
-            $"DELETE FROM queue_pages WHERE {QueueSql.OnePartition}", starts.Reset, ["@group", "@topic", "@partition"],
-            (partition, values) => (values[0], values[1], values[2]) = (group, topic.Value, partition));
+        Restart(session, group, topic, [.. starts.Reset.Select(partition => (partition, starts.Offsets[partition]))], isCopy: false);
     }
 
     private static void LockRows(SqlSession session, string group, TopicId topic) =>
@@ -139,12 +159,7 @@ internal static class QueueAdminSql
 
     private static void RequireKnown(SqlSession session)
     {
-        if (session.Query(
-            $"""
-            SELECT agent_id FROM sessions WHERE knows_queues = 0 AND alone = 0
-            UNION ALL SELECT name FROM raft_nodes WHERE schema_version < {Migrations.WithQueues} AND state <> {(int)NodeState.Left}
-            """,
-            static row => row.Text(0)) is [string older, ..])
+        if (FindOlderServer(session) is { } older)
         {
             throw new BrokerException(BrokerErrorCode.UpgradeNeeded, $"Server '{older}' has a version without queues. Upgrade it.");
         }

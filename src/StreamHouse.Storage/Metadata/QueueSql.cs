@@ -15,7 +15,7 @@ internal static class QueueSql
     private const string Rows =
         """
         SELECT q.group_id, q.topic_id, q.partition, q.version, q.epoch, q.cursor_offset, q.start_offset,
-               q.ready, q.held, q.waiting, q.rejected, q.dead, q.expired, q.is_full
+               q.ready, q.held, q.waiting, q.rejected, q.dead, q.expired, q.is_full, q.copied
           FROM queue_partitions q JOIN topics t ON t.id = q.topic_id AND t.deleted_at IS NULL
         """;
 
@@ -63,7 +63,8 @@ internal static class QueueSql
         int[] stored = session.ExecuteMany(
             $"""
             UPDATE queue_partitions SET version = version + 1, epoch = @epoch, cursor_offset = @cursor, start_offset = @start,
-                   ready = @ready, held = @held, waiting = @waiting, rejected = @rejected, dead = @dead, expired = @expired, is_full = @full
+                   ready = @ready, held = @held, waiting = @waiting, rejected = @rejected, dead = @dead, expired = @expired, is_full = @full,
+                   copied = CASE WHEN @held > 0 THEN 0 ELSE copied END
              WHERE {OnePartition} AND version = @version
             """,
             order,
@@ -130,5 +131,8 @@ internal static class QueueSql
 
     private static QueueRow Map(SqlRow row) => new(
         row.Text(0), new TopicPartition(new TopicId(row.Guid(1)), row.Int(2)), row.Long(3), row.Long(4), row.Long(5), row.Long(6),
-        new QueueCounts(row.Long(7), row.Long(8), row.Long(9), row.Long(10), row.Long(11), row.Long(12)), row.Int(13) == 1);
+        new QueueCounts(row.Long(7), row.Long(8), row.Long(9), row.Long(10), row.Long(11), row.Long(12)), row.Int(13) == 1)
+    {
+        IsCopied = row.Int(14) == 1,
+    };
 }

@@ -40,7 +40,11 @@ internal static class RestoredTables
         // A branch may have been finished and written to since. Its records must count as those of an unknown topic, not of a deleted one.
         RemoveRowsOf(session, "name = ''");
         session.Execute("DELETE FROM topics WHERE name = ''");
-        session.Execute("DELETE FROM group_offsets WHERE topic_id NOT IN (SELECT topic_id FROM partition_leases)");
+        foreach (string table in BranchSql.OfGroups)
+        {
+            session.Execute($"DELETE FROM {table} WHERE topic_id NOT IN (SELECT topic_id FROM partition_leases)");
+        }
+        session.Execute("UPDATE queue_groups SET members = NULL");
         if (isFleet)
         {
             session.Execute("UPDATE topics SET durability = 'object' WHERE durability = 'local'");

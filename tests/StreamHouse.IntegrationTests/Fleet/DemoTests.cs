@@ -15,6 +15,7 @@ public sealed class DemoTests(ITestOutputHelper output)
     [InlineData("cluster")]
     [InlineData("distributed")]
     [InlineData("elastic")]
+    [InlineData("queue")]
     [InlineData("recovery")]
     [InlineData("regions")]
     public async Task Demo_succeeds(string name)

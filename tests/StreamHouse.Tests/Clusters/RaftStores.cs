@@ -84,4 +84,8 @@ public sealed class RaftSplitTests : SplitStoreContract;
 
 [Collection(nameof(SharedNodes))]
 [OnStore(StoreKind.Raft)]
+public sealed class RaftQueueTests : QueueStoreContract;
+
+[Collection(nameof(SharedNodes))]
+[OnStore(StoreKind.Raft)]
 public sealed class RaftBalanceTests : BalanceStoreContract;

@@ -81,3 +81,6 @@ public sealed class PostgresMirrorTests : MirrorStoreContract;
 
 [OnStore(StoreKind.Postgres)]
 public sealed class PostgresSplitTests : SplitStoreContract;
+
+[OnStore(StoreKind.Postgres)]
+public sealed class PostgresQueueTests : QueueStoreContract;

@@ -63,3 +63,5 @@ public sealed class SqliteMemoryHoldTests : HoldStoreContract;
 public sealed class SqliteMemoryMirrorTests : MirrorStoreContract;
 
 public sealed class SqliteMemorySplitTests : SplitStoreContract;
+
+public sealed class SqliteMemoryQueueTests : QueueStoreContract;

@@ -2,6 +2,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Tests.Queues;
 
 namespace StreamHouse.Tests.Regions;
 
@@ -56,6 +57,36 @@ public sealed class CopiedGroupTests : MirrorRig
         await PromoteAsync();
 
         (await OffsetAsync("late"), await OffsetAsync("local")).ShouldBe((null, 5));
+    }
+
+    [Fact]
+    public async Task Start_offset_of_a_queue_follows_until_a_local_take_and_the_promotion_names_the_distance()
+    {
+        (Source.ShareGroups, Source.Commits[("g", "t")], Source.Commits[("idle", "t")]) = (["g", "idle"], 4, 4);
+        await CreateAsync();
+        await UntilStartsAsync(4, 4);
+        (await new QueueRig(Rig).TakeAsync(max: 1)).ShouldHaveSingleItem().Offset.ShouldBe(4);
+
+        (Source.Commits[("g", "t")], Source.Commits[("idle", "t")]) = (7, 7);
+
+        (await PromoteAsync()).Warnings.ShouldHaveSingleItem().ShouldEndWith("also finished ones: 3 for idle.");
+        await UntilStartsAsync(4, 7);
+        (await OffsetAsync("g")).ShouldBeNull();
+
+        Task UntilStartsAsync(params long[] starts) => Eventually.TrueAsync(
+            async () => (await Rig.Store.ListQueuesAsync(null, null, Ct)).Select(row => row.StartOffset).SequenceEqual(starts));
+    }
+
+    [Fact]
+    public async Task Local_queue_keeps_its_start_when_its_mirror_is_reset()
+    {
+        await CreateAsync();
+        await UntilAsync(m => m.Partitions is [{ Offset: 10 }]);
+        await Rig.Broker.Queues.ResetAsync("g", Topic.Id, new Dictionary<int, long> { [0] = 6 }, Ct);
+
+        await Mirrors.ResetAsync("t", _ => Task.CompletedTask, Ct);
+
+        (await new QueueRig(Rig).TakeAsync(max: 1, waitMs: 60_000)).ShouldHaveSingleItem().Offset.ShouldBe(6);
     }
 
     [Fact]

@@ -93,6 +93,9 @@ internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
         : Groups.Contains(group) ? [new RemoteCommit(new("t", 0), await ReadCommit(group), null)]
         : [.. Commits.Where(c => c.Key.Group == group).Select(c => new RemoteCommit(new(c.Key.Topic, 0), c.Value, null))];
 
+    public async Task<IReadOnlyList<RemoteCommit>?> ReadQueueStartsAsync(string group, CancellationToken ct) =>
+        await ReadCommitsAsync(group, null, ct) is [_, ..] starts ? starts : null;
+
     public Task CommitAsync(string group, IReadOnlyList<RemoteCommit> commits, CancellationToken ct) => throw new LinkException("It has no groups.");
 
     public Task<IReadOnlyList<SourceAcl>?> ReadAclsAsync(CancellationToken ct) => Task.FromResult<IReadOnlyList<SourceAcl>?>(null);

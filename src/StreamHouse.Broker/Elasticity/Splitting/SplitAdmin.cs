@@ -14,7 +14,7 @@ namespace StreamHouse.Broker.Elasticity.Splitting;
 /// <summary>Checks and begins splits. The leaders of the parents end them. Thread-safe.</summary>
 internal sealed class SplitAdmin(
     IMetadataStore metadata, TopicCatalog catalog, TopicAdmin topics, IPartitions partitions, ChildJudge judge, string agentGroup,
-    LateAppends late, int decompressedBytesMax, ILogger logger) : ISplits
+    LateAppends late, QueueRows queues, int decompressedBytesMax, ILogger logger) : ISplits
 {
     private readonly AgentGroupStore _groups = new(metadata, agentGroup);
 
@@ -53,6 +53,7 @@ internal sealed class SplitAdmin(
         Place(present);
         List<StoredMembers> readers = [.. (await _groups.ListMembersAsync(ct)).Where(group => StoredReaders.Reads(group, present.Name))];
         Refuse(present, await FindStreamsAsync(present, readers, ct));
+        Refuse(present, await FindScheduledQueueAsync(topic, ct));
         KeySample sample = await KeySample.TakeAsync(present, partitions, decompressedBytesMax, ct);
         KeyHash hash = partitioner ?? present.Splits?.Partitioner ?? Infer(present, sample);
         Refuse(present, Contradict(sample, hash));
@@ -66,6 +67,12 @@ internal sealed class SplitAdmin(
         }
         return new SplitPlan(present.Name, present.Partitions, hash, sample.Keys, sample.Moved(hash));
     }
+
+    private async Task<string?> FindScheduledQueueAsync(TopicId topic, CancellationToken ct) =>
+        (await queues.ListAsync(ct))
+        .Any(row => row.Partition == new TopicPartition(topic, 0) && queues.RulesOf(row) is { IsOrdered: true, DelayMaxMs: > 0 })
+            ? "One of its queues has both key order and schedules. A scheduled record would hold up all of a new partition."
+            : null;
 
     private static void Refuse(TopicDescription topic, string? obstacle)
     {

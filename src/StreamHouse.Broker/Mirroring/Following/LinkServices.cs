@@ -26,6 +26,15 @@ internal sealed record LinkServices(
     /// <summary>Whether all servers have version 0.6 or later. An older one refuses the newer fields and arguments of mirrors.</summary>
     public Func<bool> IsUpgraded { get; init; } = static () => true;
 
+    /// <summary>Whether all servers serve queues.</summary>
+    public Func<bool> KnowsQueues { get; init; } = static () => true;
+
+    /// <summary>Lists the rows of all queues. It reads nothing in a cluster without queues.</summary>
+    public Func<CancellationToken, Task<IReadOnlyList<QueueRow>>> ListQueuesAsync { get; init; } = static async _ => [];
+
+    /// <summary>Tells this server that copied offsets may have created a queue, or moved one back.</summary>
+    public Func<Task> FollowQueuesAsync { get; init; } = static () => Task.CompletedTask;
+
     /// <summary>All background work. The keeper waits for it at the stop.</summary>
     public RunningTasks Tasks { get; } = new();
 

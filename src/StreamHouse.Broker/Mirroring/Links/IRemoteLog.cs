@@ -38,6 +38,10 @@ public interface IRemoteLog
     /// <param name="ct">Cancels the call.</param>
     Task<IReadOnlyList<RemoteCommit>> ReadCommitsAsync(string group, IReadOnlyList<RemotePartition>? partitions, CancellationToken ct);
 
+    /// <summary>Reads the start offsets of a share group. Null if the source cannot tell them.</summary>
+    Task<IReadOnlyList<RemoteCommit>?> ReadQueueStartsAsync(string group, CancellationToken ct) =>
+        Task.FromResult<IReadOnlyList<RemoteCommit>?>(null);
+
     /// <summary>Commits offsets for a group without members. It fails if one is refused.</summary>
     Task CommitAsync(string group, IReadOnlyList<RemoteCommit> commits, CancellationToken ct);
 

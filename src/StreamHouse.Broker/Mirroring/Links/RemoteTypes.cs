@@ -53,7 +53,7 @@ public readonly record struct RemoteOffset(long Offset, int Epoch = -1, string? 
 
 /// <summary>A group of a source.</summary>
 /// <param name="Name">Its name.</param>
-/// <param name="IsShared">Whether it is a share group, whose progress is no offset.</param>
+/// <param name="IsShared">Whether it is a share group, of which only the start offsets follow.</param>
 public readonly record struct RemoteGroup(string Name, bool IsShared = false);
 
 /// <summary>A committed offset of a group at a source.</summary>

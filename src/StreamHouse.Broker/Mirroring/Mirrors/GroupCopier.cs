@@ -27,6 +27,8 @@ internal sealed record OffsetSnapshot(
     /// <summary>Each mirror's <see cref="StoredMirror.SourceStart"/> before the offsets were read.</summary>
     public Dictionary<TopicId, string?> SourceStarts { get; init; } = [];
 
+    public bool HasQueues => Offsets.Exists(o => o.IsOfQueue);
+
     /// <summary>Leaves out the mirrors of a later snapshot.</summary>
     public OffsetSnapshot Without(OffsetSnapshot later) => this with
     {

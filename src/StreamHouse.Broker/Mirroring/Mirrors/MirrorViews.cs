@@ -20,10 +20,11 @@ internal sealed class MirrorViews(LinkServices services, Copiers copiers)
         ILookup<TopicPartition, LinkReport> reports = copiers.All.Where(c => !c.IsEnded).Select(c => c.Report with { ReportedAt = now })
             .Concat(ReportViews.OnOwnClock(stored.Reports, services.Clock)).ToLookup(r => r.Lease.Partition);
         Dictionary<TopicPartition, PromotedPartition> promoted = stored.Promotions.ToDictionary(p => p.Partition);
+        ILookup<TopicId, QueueRow> queues = (await services.ListQueuesAsync(ct)).Where(row => row.IsCopied).ToLookup(row => row.Partition.Topic);
         return [.. mirrors.Select(Describe).OfType<MirrorStatus>().OrderBy(m => m.Topic, StringComparer.Ordinal)];
 
         MirrorStatus? Describe(StoredMirror mirror) => services.Catalog.Find(mirror.Topic) is not { } topic ? null : Summarize(
-            mirror, topic,
+            mirror, topic, queues[topic.Id],
             [
                 .. Enumerable.Range(0, mirror.PromotedPartitions > 0 ? mirror.PromotedPartitions : topic.Partitions)
                     .Select(p => new TopicPartition(topic.Id, p))
@@ -35,7 +36,7 @@ internal sealed class MirrorViews(LinkServices services, Copiers copiers)
             ]);
     }
 
-    private static MirrorStatus Summarize(StoredMirror mirror, TopicDescription topic, List<MirrorPartition> partitions)
+    private static MirrorStatus Summarize(StoredMirror mirror, TopicDescription topic, IEnumerable<QueueRow> queues, List<MirrorPartition> partitions)
     {
         MirrorState worst = ReportViews.Worst(partitions).State;
         bool isPromoting = mirror.Phase == MirrorPhase.Sealing && !Follower.IsStop(worst);
@@ -50,7 +51,7 @@ internal sealed class MirrorViews(LinkServices services, Copiers copiers)
         return new MirrorStatus(topic.Name, mirror.Link, mirror.Source, isPromoting ? MirrorState.Promoting : worst, problem, partitions)
         {
             Groups = mirror.Groups, CopiesAcls = mirror.CopiesAcls, BytesPerSecond = mirror.BytesPerSecond, IsForced = mirror.IsForced,
-            Warnings = [.. Warnings.Split(mirror.RecordWarnings), .. Warnings.Split(mirror.GroupWarnings)],
+            Warnings = [.. Warnings.Split(mirror.RecordWarnings), .. Warnings.Split(mirror.GroupWarnings), .. Warnings.OfQueues(queues, partitions)],
         };
     }
 

@@ -4,6 +4,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Mirroring.Following;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 
@@ -46,7 +47,8 @@ internal sealed class OverdueRecords(LinkServices services, IPartitions partitio
     /// <summary>Refuses to end the link of a promoted topic while only that keeps unread records.</summary>
     public async Task RequireReadAsync(StoredMirror mirror, CancellationToken ct)
     {
-        if (mirror.KeepsUnread && (await UnreadRecords.FindAsync(services.Metadata, ct)).Keys.Any(p => p.Topic == mirror.Topic)
+        if (mirror.KeepsUnread
+            && (await UnreadRecords.FindAsync(services.Metadata, services.ListQueuesAsync, ct)).Keys.Any(p => p.Topic == mirror.Topic)
             && await CountAsync(mirror.Topic, [], ct) is (_, > 0 and var unread, var groups))
         {
             throw new BrokerException(
@@ -75,6 +77,7 @@ internal sealed class OverdueRecords(LinkServices services, IPartitions partitio
         ILookup<TopicPartition, (string Group, long Offset)> offsets =
             (await new AgentGroupStore(services.Metadata, services.AgentGroup).ListOffsetsAsync(ct)).Select(o => (o.Partition, o.Group, o.Offset))
             .Concat(last.Select(o => (o.Partition, Group: o.Group[prefix..], o.Offset)))
+            .Concat((await services.ListQueuesAsync(ct)).Select(q => (q.Partition, Group: GroupName.WithoutPrefix(q.Group), Offset: q.StartOffset)))
             .Where(o => o.Partition.Topic == id && o.Offset >= 0).ToLookup(o => o.Partition, o => (o.Group, o.Offset));
         List<(int Partition, string Group, long Unread)> left =
         [

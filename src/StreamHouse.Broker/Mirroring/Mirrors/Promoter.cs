@@ -227,6 +227,7 @@ internal sealed class Promoter(
         {
             await TaskWaits.AllAsync(some.Select(m => PromoteAsync(m, [.. offsets[m.Topic]], WarningsOf(m), ct)));
         }
+        await (snapshot.HasQueues ? services.FollowQueuesAsync() : Task.CompletedTask);
         return (null, snapshot.Unread);
 
         string? WarningsOf(StoredMirror mirror) => Warnings.Join(

@@ -21,6 +21,7 @@ internal sealed class SourceGroups
     private readonly Dictionary<string, Func<string, bool>> _patterns;
     private readonly ConcurrentDictionary<string, Func<string, bool>> _others = [];
     private readonly List<StoredMirror> _targets;
+    private readonly HashSet<string> _queues = [];
     private readonly LinkServices _services;
     private readonly long? _stampMs;
 
@@ -92,6 +93,10 @@ internal sealed class SourceGroups
                 {
                     Add(group, commits, stored[group]);
                 }
+                else if (failure.Length == 0)
+                {
+                    LeftOut.Add((group, "a share group"));
+                }
                 else if (listed.Contains(group))
                 {
                     // So many failures are the source's, and each can take a timeout.
@@ -113,7 +118,8 @@ internal sealed class SourceGroups
         {
             try
             {
-                return (group, await remote.ReadCommitsAsync(group, asked, ct), "");
+                return !_queues.Contains(group) ? (group, await remote.ReadCommitsAsync(group, asked, ct), "")
+                    : (group, _services.KnowsQueues() ? await remote.ReadQueueStartsAsync(group, ct) : null, "");
             }
             catch (LinkException e)
             {
@@ -127,8 +133,9 @@ internal sealed class SourceGroups
     {
         if (await remote.ListGroupsAsync(ct) is { } listed)
         {
-            ILookup<bool, RemoteGroup> chosen = listed.Where(g => IsChosen(g.Name)).ToLookup(g => !g.IsShared && IsValid(g.Name));
-            LeftOut.AddRange(chosen[false].Select(g => (g.Name, g.IsShared ? "a share group" : "an invalid name")));
+            ILookup<bool, RemoteGroup> chosen = listed.Where(g => IsChosen(g.Name)).ToLookup(g => IsValid(g.Name));
+            LeftOut.AddRange(chosen[false].Select(g => (g.Name, "an invalid name")));
+            _queues.UnionWith(chosen[true].Where(g => g.IsShared).Select(g => g.Name));
             return ([.. chosen[true].Select(g => g.Name)], null);
         }
         Problem = _targets.Exists(m => NamePattern.ListNames(m.Groups) is null)
@@ -152,7 +159,11 @@ internal sealed class SourceGroups
                 TopicPartition partition = new(mirror.Topic, commit.Partition.Partition);
                 dropsMetadata |= !fits;
                 found.Add(partition);
-                Offsets.Add(new CopiedOffset(Prefix + group, partition, commit.Offset, fits ? commit.Metadata : null) { StampMs = _stampMs });
+                Offsets.Add(new CopiedOffset(Prefix + group, partition, commit.Offset, fits ? commit.Metadata : null)
+                {
+                    StampMs = _stampMs,
+                    IsOfQueue = _queues.Contains(group),
+                });
             }
         }
         Offsets.AddRange(stored.Where(p => !found.Contains(p)).Select(p => new CopiedOffset(Prefix + group, p, -1, null)));

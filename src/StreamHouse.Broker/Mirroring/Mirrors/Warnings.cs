@@ -1,5 +1,7 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Mirroring.Following;
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Mirroring.Mirrors;
@@ -76,4 +78,14 @@ internal static class Warnings
 
     /// <summary>Returns null without items.</summary>
     public static string? Describe(string finding, string[] items) => items.Length == 0 ? null : $"{finding}: {List(items)}.";
+
+    /// <summary>Says how many records each copied queue delivers after a promotion. The source may have finished some of them.</summary>
+    public static string[] OfQueues(IEnumerable<QueueRow> copied, List<MirrorPartition> partitions)
+    {
+        return Split(Join([Describe(
+            "Queues follow only by their start offsets, and without their groups' settings. They deliver all later records, also finished ones",
+            [.. copied.GroupBy(row => row.Group, (group, rows) => $"{rows.Sum(DistanceOf)} for {GroupName.WithoutPrefix(group)}")])]));
+
+        long DistanceOf(QueueRow row) => Math.Max(0, (partitions.ElementAtOrDefault(row.Partition.Partition)?.Offset ?? 0) - row.StartOffset);
+    }
 }

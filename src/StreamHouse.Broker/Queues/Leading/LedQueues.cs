@@ -141,7 +141,8 @@ internal sealed class LedQueues(QueueServices services, LedPartitions led, Epoch
     // A recovery may have shortened the log since the row's epoch. The offsets after that end belong to other records now.
     private async Task<long> FindEndAsync(PartitionWriter writer, long epoch, CancellationToken ct)
     {
-        if (epoch == writer.Epoch)
+        // A mirror that was reset copies the same records again.
+        if (epoch == writer.Epoch || (epoch == 0 && writer.Gate.IsCopying))
         {
             return long.MaxValue;
         }

@@ -159,6 +159,9 @@ internal sealed partial class QueuePartition
         {
             Refresh();
             _mustWrite |= State.Counts != _stored.Counts || IsFull != _stored.IsFull;
+
+            // A promotion may have lowered the row.
+            _mustWrite |= State.Cursor > Writer.Describe().HighWatermark && !Writer.Gate.IsCopying;
         }
         _ = Flush();
     }

@@ -6,6 +6,11 @@ namespace StreamHouse.Services.Security.Rules;
 /// <param name="Masks">Its masks, or null.</param>
 internal sealed record RecordRules(string Topic, StoredSchema? Schema = null, StoredMasks? Masks = null)
 {
+    /// <summary>Whether a topic hides all that another one masks, so that it may get copies of the records.</summary>
+    public static bool MayCopy(AccessRules rules, string source, string target) =>
+        rules.Records.GetValueOrDefault(source) is not { Masks: { } masks } from
+        || (rules.Records.GetValueOrDefault(target) is { Masks: not null } to && to.Masks.Covers(masks) && to.Schema == from.Schema);
+
     /// <summary>Roughly the size of the document.</summary>
     public long CountChars() =>
         200 + (Schema?.Text.Length ?? 0) + (Masks?.Paths.Concat(Masks.Headers).Concat(Masks.Patterns).Sum(t => t.Length) ?? 0);
