@@ -602,3 +602,59 @@ tests:
             exp_annotations:
               summary: The partition bad/3 is hot.
               runbook: docs/operate/monitoring.md#streamhousehotpartition
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_queue_full_partitions{instance="a",group="bad",topic="t"}', values: 0x4 1x30 }
+      - { series: 'streamhouse_queue_full_partitions{instance="a",group="good",topic="t"}', values: 0x4 1 0x30 }
+    alert_rule_test:
+      - { alertname: StreamHouseQueueFull, eval_time: 5m, exp_alerts: [] }
+      - alertname: StreamHouseQueueFull
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: critical, group: bad, topic: t }
+            exp_annotations:
+              summary: The queue of bad on t reaches no new records.
+              runbook: docs/operate/monitoring.md#streamhousequeuefull
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_queue_events_total{instance="a",group="bad",topic="t",event="expired"}', values: 0x4 7x30 }
+      - { series: 'streamhouse_queue_events_total{instance="a",group="good",topic="t",event="expired"}', values: 7x35 }
+    alert_rule_test:
+      - { alertname: StreamHouseQueueRecordsExpired, eval_time: 5m, exp_alerts: [] }
+      - alertname: StreamHouseQueueRecordsExpired
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: critical, group: bad, topic: t }
+            exp_annotations:
+              summary: The queue of bad on t has lost unfinished records.
+              runbook: docs/operate/monitoring.md#streamhousequeuerecordsexpired
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_queue_events_total{instance="a",group="bad",topic="t",event="rejected"}', values: 0x4 7x30 }
+      - { series: 'streamhouse_queue_events_total{instance="a",group="good",topic="t",event="rejected"}', values: 7x35 }
+    alert_rule_test:
+      - { alertname: StreamHouseQueueRecordsRejected, eval_time: 5m, exp_alerts: [] }
+      - alertname: StreamHouseQueueRecordsRejected
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: warning, group: bad, topic: t }
+            exp_annotations:
+              summary: The queue of bad on t has given up records.
+              runbook: docs/operate/monitoring.md#streamhousequeuerecordsrejected
+
+  - interval: 1m
+    input_series:
+      - { series: 'streamhouse_queue_records{instance="a",group="bad",topic="t",state="rejected"}', values: 0x4 7x30 }
+      - { series: 'streamhouse_queue_records{instance="a",group="good",topic="t",state="rejected"}', values: 0x4 1 0x30 }
+    alert_rule_test:
+      - { alertname: StreamHouseQueueLettersWait, eval_time: 9m, exp_alerts: [] }
+      - alertname: StreamHouseQueueLettersWait
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: warning, group: bad, topic: t }
+            exp_annotations:
+              summary: The queue of bad on t cannot write its dead letters.
+              runbook: docs/operate/monitoring.md#streamhousequeueletterswait

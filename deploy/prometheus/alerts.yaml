@@ -324,3 +324,35 @@ groups:
         annotations:
           summary: "The partition {{ $labels.topic }}/{{ $labels.partition }} is hot."
           runbook: docs/operate/monitoring.md#streamhousehotpartition
+
+      - alert: StreamHouseQueueFull
+        expr: sum by (job, group, topic) (streamhouse_queue_full_partitions) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The queue of {{ $labels.group }} on {{ $labels.topic }} reaches no new records."
+          runbook: docs/operate/monitoring.md#streamhousequeuefull
+
+      - alert: StreamHouseQueueRecordsExpired
+        expr: sum by (job, group, topic) (increase(streamhouse_queue_events_total{event="expired"}[15m])) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The queue of {{ $labels.group }} on {{ $labels.topic }} has lost unfinished records."
+          runbook: docs/operate/monitoring.md#streamhousequeuerecordsexpired
+
+      - alert: StreamHouseQueueRecordsRejected
+        expr: sum by (job, group, topic) (increase(streamhouse_queue_events_total{event="rejected"}[15m])) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The queue of {{ $labels.group }} on {{ $labels.topic }} has given up records."
+          runbook: docs/operate/monitoring.md#streamhousequeuerecordsrejected
+
+      - alert: StreamHouseQueueLettersWait
+        expr: sum by (job, group, topic) (streamhouse_queue_records{state="rejected"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The queue of {{ $labels.group }} on {{ $labels.topic }} cannot write its dead letters."
+          runbook: docs/operate/monitoring.md#streamhousequeueletterswait
