@@ -18,6 +18,9 @@ internal static class FieldCode
             "uuid" => "Guid",
             "string" => "string",
             "bytes" => "byte[]",
+
+            // Bytes that the message borrows, so that a server need not copy them into an array.
+            "memory" => "ReadOnlyMemory<byte>",
             "error" => "KafkaErrorCode",
             _ => field.Type,
         };
@@ -89,7 +92,7 @@ internal static class FieldCode
         return field.Type switch
         {
             "string" => $"{reader}.Read{nullable}String({flexible})",
-            "bytes" => $"{reader}.Read{nullable}Bytes({flexible})",
+            "bytes" or "memory" => $"{reader}.Read{nullable}Bytes({flexible})",
             _ when IsNullableStruct(field) => $"{reader}.ReadInt8() < 0 ? null : {field.Type}.Read(ref {reader}, version)",
             _ when field.Struct is not null => $"{field.Type}.Read(ref {reader}, version)",
             _ => $"{reader}.Read{PrimitiveName(field.Type)}()",
@@ -115,6 +118,7 @@ internal static class FieldCode
             "string" when field.Name.EndsWith("ErrorMessage", StringComparison.Ordinal) => $"writer.WriteErrorMessage({field.Name}, {flexible});",
             "string" => $"writer.Write{nullable}String({field.Name}, {flexible});",
             "bytes" => $"writer.Write{nullable}Bytes({field.Name}, {flexible});",
+            "memory" => $"writer.WriteBytes({field.Name}.Span, {flexible});",
             _ when IsNullableStruct(field) => $"writer.WriteNullableStruct({field.Name}, version);",
             _ when field.Struct is not null => $"{field.Name}.Write(ref writer, version);",
             _ => $"writer.Write{PrimitiveName(field.Type)}({field.Name});",

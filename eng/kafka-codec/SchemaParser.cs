@@ -8,7 +8,8 @@ namespace StreamHouse.KafkaCodec;
 /// </summary>
 public sealed class SchemaParser
 {
-    private static readonly string[] Primitives = ["bool", "int8", "int16", "uint16", "int32", "int64", "float64", "uuid", "string", "bytes", "error"];
+    private static readonly string[] Primitives =
+        ["bool", "int8", "int16", "uint16", "int32", "int64", "float64", "uuid", "string", "bytes", "memory", "error"];
 
     private readonly string _file;
     private readonly List<Line> _lines = [];

@@ -30,7 +30,7 @@ internal static class WireSize
 
     private static int Min(FieldSchema field, int version, bool isFlexible) => field switch
     {
-        { IsArray: true } or { Type: "bytes" } => isFlexible ? 1 : 4,
+        { IsArray: true } or { Type: "bytes" or "memory" } => isFlexible ? 1 : 4,
         { Struct: not null, Nullable: not null } => 1,
         { Struct: not null } => Min(field.Struct, version, isFlexible),
         _ => field.Type switch

@@ -16,6 +16,7 @@ using StreamHouse.FrontEnds.Kafka.Producers;
 using StreamHouse.FrontEnds.Kafka.Producing;
 using StreamHouse.FrontEnds.Kafka.Quotas;
 using StreamHouse.FrontEnds.Kafka.Security;
+using StreamHouse.FrontEnds.Kafka.Shares;
 using StreamHouse.FrontEnds.Kafka.Topics;
 using StreamHouse.FrontEnds.Kafka.Transactions;
 using StreamHouse.Kafka;
@@ -51,6 +52,7 @@ internal static class KafkaFrontEnd
         handlers.Add(new OffsetForLeaderEpochHandler(broker));
         handlers.Add(new InitProducerIdHandler(broker));
         AddGroups(handlers, broker, clock, directory);
+        AddShareGroups(handlers, broker, directory, fetchMemory, options);
         AddTransactions(handlers, broker, clock, directory);
         AddAdministration(handlers, broker, clock, options, directory);
         handlers.Add(new DescribeConfigsHandler(broker, options, schemas));
@@ -79,13 +81,24 @@ internal static class KafkaFrontEnd
         handlers.Add(new LeaveGroupHandler(broker.Groups));
         handlers.Add(new ConsumerGroupHeartbeatHandler(broker, new TopicPatterns(broker.Topics, clock)));
         handlers.Add(new ConsumerGroupDescribeHandler(broker.Groups));
-        handlers.Add(new ShareGroupHeartbeatHandler());
         handlers.Add(new OffsetCommitHandler(broker));
         handlers.Add(new OffsetFetchHandler(broker, clock));
         handlers.Add(new OffsetDeleteHandler(broker));
         handlers.Add(new DescribeGroupsHandler(broker.Groups));
         handlers.Add(new ListGroupsHandler(broker, directory));
         handlers.Add(new DeleteGroupsHandler(broker, clock));
+    }
+
+    private static void AddShareGroups(KafkaHandlers handlers, IBroker broker, BrokerDirectory directory, FetchMemory memory, KafkaOptions options)
+    {
+        ShareSessions sessions = new(broker, options.ConnectionsMax);
+        handlers.Add(new ShareGroupHeartbeatHandler(broker));
+        handlers.Add(new ShareGroupDescribeHandler(broker.Groups));
+        handlers.Add(new ShareFetchHandler(broker, sessions, directory, memory, options));
+        handlers.Add(new ShareAcknowledgeHandler(broker, sessions));
+        handlers.Add(new DescribeShareGroupOffsetsHandler(broker));
+        handlers.Add(new AlterShareGroupOffsetsHandler(broker));
+        handlers.Add(new DeleteShareGroupOffsetsHandler(broker));
     }
 
     private static void AddTransactions(KafkaHandlers handlers, IBroker broker, TimeProvider clock, BrokerDirectory directory)

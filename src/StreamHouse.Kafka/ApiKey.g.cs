@@ -163,6 +163,24 @@ public enum ApiKey : short
     /// <summary>Describes topics and the leaders of their partitions, page by page.</summary>
     DescribeTopicPartitions = 75,
 
-    /// <summary>Joins a share group (KIP-932). The server refuses it.</summary>
+    /// <summary>Joins, stays in or leaves a share group (KIP-932).</summary>
     ShareGroupHeartbeat = 76,
+
+    /// <summary>Describes share groups.</summary>
+    ShareGroupDescribe = 77,
+
+    /// <summary>Acknowledges records of a share group, and takes further ones.</summary>
+    ShareFetch = 78,
+
+    /// <summary>Acknowledges records of a share group.</summary>
+    ShareAcknowledge = 79,
+
+    /// <summary>Returns the start offsets and the lag of share groups.</summary>
+    DescribeShareGroupOffsets = 90,
+
+    /// <summary>Sets the start offsets of an empty share group.</summary>
+    AlterShareGroupOffsets = 91,
+
+    /// <summary>Deletes the progress of an empty share group in some topics.</summary>
+    DeleteShareGroupOffsets = 92,
 }

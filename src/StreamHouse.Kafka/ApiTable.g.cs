@@ -60,5 +60,11 @@ internal static class ApiTable
         new(ApiKey.ListConfigResources, 0, 1, 0, 0),
         new(ApiKey.DescribeTopicPartitions, 0, 0, 0, 0),
         new(ApiKey.ShareGroupHeartbeat, 1, 1, 1, 0),
+        new(ApiKey.ShareGroupDescribe, 1, 1, 1, 0),
+        new(ApiKey.ShareFetch, 1, 2, 1, 0),
+        new(ApiKey.ShareAcknowledge, 1, 2, 1, 0),
+        new(ApiKey.DescribeShareGroupOffsets, 0, 1, 0, 0),
+        new(ApiKey.AlterShareGroupOffsets, 0, 0, 0, 0),
+        new(ApiKey.DeleteShareGroupOffsets, 0, 0, 0, 0),
     ];
 }

@@ -357,6 +357,15 @@ public enum KafkaErrorCode : short
     /// <summary>The member does not hold the acknowledged record.</summary>
     InvalidRecordState = 121,
 
+    /// <summary>The member has no share session.</summary>
+    ShareSessionNotFound = 122,
+
+    /// <summary>The request is not the next one of its share session.</summary>
+    InvalidShareSessionEpoch = 123,
+
     /// <summary>The regular expression is not valid.</summary>
     InvalidRegularExpression = 128,
+
+    /// <summary>The server has no room for the share session.</summary>
+    ShareSessionLimitReached = 133,
 }

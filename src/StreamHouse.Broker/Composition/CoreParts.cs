@@ -11,6 +11,7 @@ using StreamHouse.Broker.Segments;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts.Queues;
 
 namespace StreamHouse.Broker.Composition;
 
@@ -62,6 +63,9 @@ internal sealed class CoreParts
     public TopicCatalog Catalog { get; }
 
     public ChildJudge Judge { get; }
+
+    /// <summary>The queues, for the coordinators of groups. The engine sets them before it serves requests.</summary>
+    public IQueues Queues { get; set; } = null!;
 
     public TopicGate TopicGate { get; } = new();
 

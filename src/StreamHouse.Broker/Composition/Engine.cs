@@ -24,6 +24,7 @@ internal sealed class Engine
         TransactionShards shards = new(parts.Groups, Led.Find, parts.Follower, parts.ForwardsAll);
         Coordinator = ComposeTransactions(shards);
         Queues = new QueueParts(core, parts);
+        core.Queues = Queues.Requests;
         Peer = new PeerRequests(parts.Led.AppendForPeer, Led, core.Slices, core.Ports.Clock)
         {
             Witness = parts.Witness,

@@ -92,6 +92,7 @@ internal sealed class FleetParts
         {
             IsOfThisLog = reads.IsOfThisLogAsync,
             Judge = core.Judge,
+            Queues = () => core.Queues,
         };
     }
 

@@ -100,6 +100,7 @@ internal sealed class UnifiedRole : IRole
             _core.Logger<GroupCoordinator>(), () => _settings.Current.Groups, _core.Latch)
         {
             IsOfThisLog = reads.IsOfThisLogAsync,
+            Queues = () => _core.Queues,
             Judge = _core.Judge,
         };
     }

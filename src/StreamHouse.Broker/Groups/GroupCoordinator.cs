@@ -4,11 +4,12 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Queues;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Groups;
 
-/// <summary>Coordinates consumer groups: all of them, or in a cluster those of a shard.</summary>
+/// <summary>Coordinates consumer groups and share groups: all of them, or in a cluster those of a shard.</summary>
 internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
 {
     private readonly CancellationTokenSource _stop = new();
@@ -17,6 +18,7 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
     private readonly GroupWrites _writes = new();
     private readonly GroupOffsets _offsets;
     private readonly GroupRecords _records;
+    private readonly ShareGroups _shares;
     private readonly BrokerMetrics _metrics;
     private readonly Func<GroupSettings> _settings;
     private readonly ILogger _logger;
@@ -46,6 +48,13 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
         _records = new GroupRecords(store, _writes, clock, logger);
         Table = new GroupTable(store, _records, space, topics, clock, random, metrics, loops, logger);
         _offsets = new GroupOffsets(store, topics.Find, space, clock, _writes);
+        _shares = new ShareGroups(Table, _records, space, topics, clock, loops, logger)
+        {
+            DescribeOtherAsync = group => DescribeOtherAsync(group, CancellationToken.None),
+            ReadTopicsAsync = () => _offsets.ReadTopicsAsync(),
+            CreateQueueAsync = (group, topic) => Queues().CreateAsync(group, topic, CancellationToken.None),
+            Stopping = _stop.Token,
+        };
         (_metrics, _settings, _logger) = (metrics, space.Settings, logger);
         _composeReviews = judge => new ChildReviews(judge, _offsets, topics, loops, _stop.Token);
         Expiry = new OffsetExpiry(store, Table, _writes, topics.Find, _options, clock, random, loops, logger);
@@ -62,6 +71,9 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
         init => (_reviews, _offsets.ReadTopicsAsync) = (_composeReviews(value), () => value.ReadTopicsAsync());
     }
 
+    /// <summary>Returns the queues, which are composed after the coordinator. Only share groups need them.</summary>
+    public Func<IQueues> Queues { get; init; } = static () => throw new InvalidOperationException("The coordinator has no queues.");
+
     /// <summary>The groups that clients join.</summary>
     public GroupTable Table { get; }
 
@@ -70,7 +82,12 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
 
     /// <summary>Continues the groups whose members an earlier coordinator has stored. Call it once, before serving clients.</summary>
     /// <exception cref="BrokerException">The store failed.</exception>
-    public Task ContinueAsync(CancellationToken ct) => Table.ContinueAsync(ct);
+    public async Task ContinueAsync(CancellationToken ct)
+    {
+        IReadOnlyList<StoredMembers> stored = await StorageFaults.TranslateAsync(() => _store.ListMembersAsync(ct));
+        Table.Continue(stored.Where(static members => !members.Group.IsShare));
+        _shares.Continue(stored.Where(static members => members.Group.IsShare));
+    }
 
     /// <summary>Starts deleting expired offsets in the background.</summary>
     public void Start() => _expiring = Expiry.RunAsync(_stop.Token);
@@ -84,6 +101,7 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
     {
         _stop.Cancel();
         Table.Close(reason);
+        _shares.Close(reason);
         Table.Dispose();
         await _expiring;
         await (_reviews?.SettledAsync() ?? Task.CompletedTask);
@@ -168,7 +186,7 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
             if ((joins ? Table.AcquireOrAdd(request.Group) : Table.Acquire(request.Group)) is not { } group)
             {
                 // Clients join again after UnknownMember, and stop after GroupNotFound.
-                return (await DescribeAsync(request.Group, ct)).State != GroupState.Dead
+                return IsOfConsumers(await DescribeAsync(request.Group, ct))
                     ? HeartbeatMembers.Unknown() : throw Refused(BrokerErrorCode.GroupNotFound);
             }
             try
@@ -176,6 +194,11 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
                 await (joins ? Table.LoadAsync(group) : Task.CompletedTask);
                 await (joins && _reviews is not null ? _reviews.ReviewAsync(group, request.Topics ?? []) : Task.CompletedTask);
                 return await (joins ? group : Reviewed(group)).HeartbeatAsync(request);
+            }
+            catch (BrokerException e) when (e.Code == BrokerErrorCode.InconsistentGroupProtocol)
+            {
+                // The load has found a share group.
+                return MemberHeartbeatResult.Refused(BrokerErrorCode.GroupNotFound, e.Message);
             }
             finally
             {
@@ -187,6 +210,9 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
             return MemberHeartbeatResult.Refused(e.Code, e.Message);
         }
     }
+
+    /// <inheritdoc/>
+    public Task<MemberHeartbeatResult> ShareHeartbeatAsync(MemberHeartbeat request, CancellationToken ct) => _shares.HeartbeatAsync(request);
 
     /// <inheritdoc/>
     public Task<BrokerErrorCode> CheckEpochAsync(string group, MemberIdentity member, CancellationToken ct) =>
@@ -267,7 +293,7 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
 
         // A first commit that is still being stored makes the group exist.
         await _writes.SettledAsync(group);
-        if ((await DescribeAsync(group, ct)).State == GroupState.Dead)
+        if (!IsOfConsumers(await DescribeAsync(group, ct)))
         {
             throw Refused(BrokerErrorCode.GroupNotFound);
         }
@@ -285,18 +311,8 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public async Task<GroupDescription> DescribeAsync(string group, CancellationToken ct)
-    {
-        GroupName.ThrowIfInvalidForOffsets(group);
-        if (With(group, null, g => g.Administration.Describe()) is { } present)
-        {
-            return present;
-        }
-        StoredGroup? stored = await StorageFaults.TranslateAsync(() => _store.FindGroupAsync(group, ct));
-        return stored is null
-            ? new GroupDescription { Group = group, State = GroupState.Dead }
-            : new GroupDescription { Group = group, State = GroupState.Empty, ProtocolType = stored.ProtocolType, Generation = stored.Generation };
-    }
+    public Task<GroupDescription> DescribeAsync(string group, CancellationToken ct) =>
+        _shares.HasMembers(group) ? _shares.DescribeAsync(group) : DescribeOtherAsync(group, ct);
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<GroupListing>> ListAsync(GroupFilter filter, CancellationToken ct)
@@ -312,7 +328,8 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
         SortedDictionary<string, GroupListing> groups = new(StringComparer.Ordinal);
         foreach (StoredGroup stored in all)
         {
-            groups.Add(stored.Group, new GroupListing(stored.Group, GroupState.Empty, stored.ProtocolType));
+            GroupState state = stored is { IsShare: true, HasMembers: true } ? GroupState.Stable : GroupState.Empty;
+            groups.Add(stored.Group, new(stored.Group, state, stored.ProtocolType, stored.IsShare ? GroupType.Share : GroupType.Classic));
         }
         foreach (ConsumerGroup present in Table.Snapshot())
         {
@@ -349,6 +366,23 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
 
     private static async Task<IReadOnlyList<GroupOffset>> AddEndsAsync(Task<IReadOnlyList<GroupOffset>> committed, List<GroupOffset> ends) =>
         [.. (await committed).UnionBy(ends, offset => offset.Partition)];
+
+    private static bool IsOfConsumers(GroupDescription group) => group is { State: not GroupState.Dead, Type: not GroupType.Share };
+
+    // Describes a consumer group, or a share group without members.
+    private async Task<GroupDescription> DescribeOtherAsync(string group, CancellationToken ct)
+    {
+        GroupName.ThrowIfInvalidForOffsets(group);
+        if (With(group, null, g => g.Administration.Describe()) is { } present)
+        {
+            return present;
+        }
+        StoredGroup? stored = await StorageFaults.TranslateAsync(() => _store.FindGroupAsync(group, ct));
+        return stored is null
+            ? new GroupDescription { Group = group, State = GroupState.Dead }
+            : stored.IsShare ? new ShareGroup(group, stored.Generation).Describe()
+            : new GroupDescription { Group = group, State = GroupState.Empty, ProtocolType = stored.ProtocolType, Generation = stored.Generation };
+    }
 
     // Kafka's response has no room for the cause, so it goes to the log too.
     private async Task AdmitStreamsAsync(string group, GroupProtocol streams)
@@ -394,7 +428,7 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
     {
         try
         {
-            bool exists = (await DescribeAsync(group, CancellationToken.None)).State != GroupState.Dead;
+            bool exists = IsOfConsumers(await DescribeAsync(group, CancellationToken.None));
             return GroupOffsets.All(offsets, exists ? BrokerErrorCode.UnknownMember : BrokerErrorCode.GroupNotFound);
         }
         catch (BrokerException e)
@@ -413,9 +447,26 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
                 out bool existed);
             return deletion is null ? BrokerErrorCode.GroupNotEmpty : await deletion || existed ? BrokerErrorCode.None : BrokerErrorCode.GroupNotFound;
         }
+        catch (BrokerException e) when (e.Code == BrokerErrorCode.InconsistentGroupProtocol)
+        {
+            return await DeleteShareAsync(group);
+        }
         finally
         {
             Table.Release(found);
+        }
+    }
+
+    private async Task<BrokerErrorCode> DeleteShareAsync(string group)
+    {
+        try
+        {
+            await Queues().DeleteAsync(group, topic: null, CancellationToken.None);
+            return BrokerErrorCode.None;
+        }
+        catch (BrokerException e) when (e.Code is BrokerErrorCode.GroupNotEmpty or BrokerErrorCode.GroupNotFound)
+        {
+            return e.Code;
         }
     }
 

@@ -163,6 +163,11 @@ internal sealed class GroupShards : IGroupCoordinator, IAsyncDisposable
         error => MemberHeartbeatResult.Refused(error, Explain(request.Group, error)));
 
     /// <inheritdoc/>
+    public Task<MemberHeartbeatResult> ShareHeartbeatAsync(MemberHeartbeat request, CancellationToken ct) => RunAsync(
+        request.Group, coordinator => coordinator.ShareHeartbeatAsync(request, ct),
+        error => MemberHeartbeatResult.Refused(error, Explain(request.Group, error)));
+
+    /// <inheritdoc/>
     public Task<BrokerErrorCode> CheckEpochAsync(string group, MemberIdentity member, CancellationToken ct) =>
         RunAsync(group, coordinator => coordinator.CheckEpochAsync(group, member, ct), error => error);
 

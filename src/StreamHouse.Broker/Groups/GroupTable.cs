@@ -131,10 +131,8 @@ internal sealed class GroupTable : IDisposable
     }
 
     /// <summary>Continues all stored groups that have members, even above the limit.</summary>
-    /// <exception cref="BrokerException">The store failed.</exception>
-    public async Task ContinueAsync(CancellationToken ct)
+    public void Continue(IEnumerable<StoredMembers> stored)
     {
-        IReadOnlyList<StoredMembers> stored = await StorageFaults.TranslateAsync(() => _store.ListMembersAsync(ct));
         lock (_lock)
         {
             if (_closed != BrokerErrorCode.None)
@@ -219,6 +217,22 @@ internal sealed class GroupTable : IDisposable
         groups.ForEach(group => group.Close(reason));
     }
 
+    /// <summary>Makes room for one more group of any type. The caller holds the lock of the space.</summary>
+    /// <exception cref="BrokerException"><see cref="BrokerErrorCode.Overloaded"/>.</exception>
+    public void MakeRoom(int groupsMax)
+    {
+        if (_space.Groups >= groupsMax)
+        {
+            TryEvict();
+        }
+        if (_space.Groups >= groupsMax)
+        {
+            throw new BrokerException(
+                BrokerErrorCode.Overloaded,
+                $"The server has {_space.Groups} groups with members, which is the limit. Try again later, or raise Groups:GroupsMax.");
+        }
+    }
+
     /// <summary>Stops the timers of all groups.</summary>
     public void Dispose() => _timers.Dispose();
 
@@ -234,16 +248,7 @@ internal sealed class GroupTable : IDisposable
             }
             if (!_groups.TryGetValue(name, out ConsumerGroup? group))
             {
-                if (_space.Groups >= groupsMax)
-                {
-                    TryEvict();
-                }
-                if (_space.Groups >= groupsMax)
-                {
-                    throw new BrokerException(
-                        BrokerErrorCode.Overloaded,
-                        $"The server has {_space.Groups} groups with members, which is the limit. Try again later, or raise Groups:GroupsMax.");
-                }
+                MakeRoom(groupsMax);
                 group = Add(name);
             }
             Pin(group);
@@ -319,7 +324,7 @@ internal sealed class GroupTable : IDisposable
     {
         if (await StorageFaults.TranslateAsync(() => _store.FindGroupAsync(group.Name, CancellationToken.None)) is { } stored)
         {
-            group.Restore(stored);
+            group.Restore(stored.IsShare ? throw new BrokerException(BrokerErrorCode.InconsistentGroupProtocol, GroupErrors.IsShareGroup) : stored);
         }
     }
 

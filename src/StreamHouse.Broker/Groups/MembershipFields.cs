@@ -28,6 +28,25 @@ internal static class MembershipFields
         output.Write(bytes);
     }
 
+    public static void WriteNames(ArrayBufferWriter<byte> output, string[] names)
+    {
+        Write(output, names.Length);
+        foreach (string name in names)
+        {
+            Write(output, name);
+        }
+    }
+
+    public static string[] ReadNames(ref MembershipReader input)
+    {
+        List<string> names = [];
+        for (int left = input.Int32(); left > 0; left--)
+        {
+            names.Add(input.Text());
+        }
+        return [.. names];
+    }
+
     public static void Write(ArrayBufferWriter<byte> output, IReadOnlyList<GroupProtocol> protocols)
     {
         Write(output, protocols.Count);

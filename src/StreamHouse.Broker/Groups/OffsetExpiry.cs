@@ -33,7 +33,7 @@ internal sealed class OffsetExpiry(
             return;
         }
         Dictionary<string, HashSet<TopicId>> unreadByGroup = new(StringComparer.Ordinal);
-        foreach (StoredGroup stored in await store.ListGroupsAsync(ct))
+        foreach (StoredGroup stored in (await store.ListGroupsAsync(ct)).Where(static g => !g.IsShare))
         {
             ct.ThrowIfCancellationRequested();
             ConsumerGroup group = groups.AcquireToDelete(stored.Group);

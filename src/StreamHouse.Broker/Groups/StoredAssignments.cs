@@ -89,25 +89,6 @@ internal sealed record StoredAssignments(int TargetEpoch, IReadOnlyList<Assigned
         Target = ReadPartitions(ref input),
     };
 
-    private static void WriteNames(ArrayBufferWriter<byte> output, string[] names)
-    {
-        Write(output, names.Length);
-        foreach (string name in names)
-        {
-            Write(output, name);
-        }
-    }
-
-    private static string[] ReadNames(ref MembershipReader input)
-    {
-        List<string> names = [];
-        for (int left = input.Int32(); left > 0; left--)
-        {
-            names.Add(input.Text());
-        }
-        return [.. names];
-    }
-
     private static void WritePartitions(ArrayBufferWriter<byte> output, TopicPartition[] partitions)
     {
         ILookup<TopicId, int> topics = partitions.ToLookup(p => p.Topic, p => p.Partition);

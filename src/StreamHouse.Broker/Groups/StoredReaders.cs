@@ -18,6 +18,10 @@ public static class StoredReaders
         (StoredGroup group, ReadOnlyMemory<byte> members) = stored;
         try
         {
+            if (group.IsShare)
+            {
+                return ShareProfile.Read(members).Exists(member => member.Topics.Contains(topic));
+            }
             return StoredAssignments.TryRead(members) is { } assigned
                 ? assigned.Members.Any(member => member.Subscription.Names.Contains(topic) || member.Subscription.Matched.Contains(topic))
                 : group.ProtocolType == ConsumerProtocol.ProtocolType && StoredMembership.Read(group.Group, group.ProtocolType, members).Members

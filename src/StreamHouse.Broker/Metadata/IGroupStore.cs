@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
@@ -94,6 +95,14 @@ public sealed record StoredGroup(string Group, int Generation, string ProtocolTy
     /// the members, and <see cref="IGroupStore.ListMembersAsync"/> returns it. For a group without members, the other reads return it.
     /// </summary>
     public byte[]? PartitionEpochs { get; init; }
+
+    /// <summary>
+    /// Whether this is a share group. It refuses offsets with <see cref="BrokerErrorCode.GroupNotFound"/>, and
+    /// <see cref="IGroupStore.DeleteGroupAsync"/> with <see cref="BrokerErrorCode.InconsistentGroupProtocol"/>. False is not sent, because an older
+    /// Raft leader refuses unknown fields.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsShare { get; init; }
 }
 
 /// <summary>A stored group with its members.</summary>

@@ -41,6 +41,13 @@ public sealed record MemberHeartbeatCall(MemberHeartbeat Request) : GroupCall<Me
     public override Task<MemberHeartbeatResult> RunAsync(IGroupCoordinator groups, CancellationToken ct) => groups.MemberHeartbeatAsync(Request, ct);
 }
 
+/// <summary>See <see cref="IGroupCoordinator.ShareHeartbeatAsync"/>.</summary>
+public sealed record ShareHeartbeatCall(MemberHeartbeat Request) : GroupCall<MemberHeartbeatResult>
+{
+    /// <inheritdoc/>
+    public override Task<MemberHeartbeatResult> RunAsync(IGroupCoordinator groups, CancellationToken ct) => groups.ShareHeartbeatAsync(Request, ct);
+}
+
 /// <summary>See <see cref="IGroupCoordinator.CheckEpochAsync"/>.</summary>
 public sealed record CheckEpochCall(string Group, MemberIdentity Member) : GroupCall<BrokerErrorCode>
 {

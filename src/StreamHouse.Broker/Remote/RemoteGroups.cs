@@ -30,6 +30,9 @@ internal sealed class RemoteGroups(GroupShards shards, Forwarder forwarder) : IG
     public Task<MemberHeartbeatResult> MemberHeartbeatAsync(MemberHeartbeat request, CancellationToken ct) =>
         AskAsync(request.Group, new MemberHeartbeatCall(request), static e => MemberHeartbeatResult.Refused(e.Code, e.Message), ct);
 
+    public Task<MemberHeartbeatResult> ShareHeartbeatAsync(MemberHeartbeat request, CancellationToken ct) =>
+        AskAsync(request.Group, new ShareHeartbeatCall(request), static e => MemberHeartbeatResult.Refused(e.Code, e.Message), ct);
+
     public Task<BrokerErrorCode> CheckEpochAsync(string group, MemberIdentity member, CancellationToken ct) =>
         AskAsync(group, new CheckEpochCall(group, member), static e => e.Code, ct);
 

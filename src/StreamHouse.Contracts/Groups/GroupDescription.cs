@@ -35,13 +35,16 @@ public enum GroupType
 
     /// <summary>The server (KIP-848).</summary>
     Consumer,
+
+    /// <summary>The server gives every member all partitions, and the members share the records (KIP-932).</summary>
+    Share,
 }
 
 /// <summary>The names of group types.</summary>
 public static class GroupTypes
 {
-    /// <summary>The name in all front ends: <c>classic</c> or <c>consumer</c>.</summary>
-    public static string Name(this GroupType type) => type == GroupType.Consumer ? "consumer" : "classic";
+    /// <summary>The name in all front ends: <c>classic</c>, <c>consumer</c> or <c>share</c>.</summary>
+    public static string Name(this GroupType type) => type switch { GroupType.Consumer => "consumer", GroupType.Share => "share", _ => "classic" };
 }
 
 /// <summary>A group in a list.</summary>

@@ -3,6 +3,9 @@ namespace StreamHouse.Contracts.Groups;
 /// <summary>Explains the errors of consumer groups to people.</summary>
 public static class GroupErrors
 {
+    /// <summary>Says why a share group refuses a consumer.</summary>
+    public const string IsShareGroup = "A share group has this id, so consumers cannot use it. Choose another group.";
+
     /// <summary>Creates the exception for an error. It tells which server coordinates the group.</summary>
     public static BrokerException Refuse(this IGroupCoordinator groups, string group, BrokerErrorCode error) =>
         new(error, groups.Explain(group, error)) { Partition = groups.ShardOf(group) };

@@ -40,6 +40,14 @@ public interface IGroupCoordinator
     /// <param name="ct">Ends the wait. The request still takes effect.</param>
     Task<MemberHeartbeatResult> MemberHeartbeatAsync(MemberHeartbeat request, CancellationToken ct);
 
+    /// <summary>
+    /// Serves a member of a share group, and creates the queues of its topics. The member gets all their partitions. A consumer group refuses it
+    /// with <see cref="BrokerErrorCode.GroupNotFound"/>.
+    /// </summary>
+    /// <param name="request">The member and the group. Only the ids, the epoch, the rack, the client and the topics' names count.</param>
+    /// <param name="ct">Ends the wait. The request still takes effect.</param>
+    Task<MemberHeartbeatResult> ShareHeartbeatAsync(MemberHeartbeat request, CancellationToken ct);
+
     /// <summary>Checks the epoch of a member of the consumer protocol. Classic members and classic groups always pass.</summary>
     /// <returns>None, <see cref="BrokerErrorCode.UnknownMember"/>, or <see cref="BrokerErrorCode.IllegalGeneration"/> for a stale epoch.</returns>
     Task<BrokerErrorCode> CheckEpochAsync(string group, MemberIdentity member, CancellationToken ct);

@@ -100,6 +100,9 @@ public sealed record MemberHeartbeatResult
     /// <summary>The partitions that the member may own, sorted by topic. It must give up all others. Null if they have not changed.</summary>
     public IReadOnlyList<TopicPartition>? Assignment { get; init; }
 
+    /// <summary>The topics whose queues a heartbeat of a share group has created, for the audit. Null for other groups.</summary>
+    public IReadOnlyList<string>? CreatedQueues { get; init; }
+
     /// <summary>Creates the answer to a refused request.</summary>
     public static MemberHeartbeatResult Refused(BrokerErrorCode error, string message) => new() { Error = error, Message = message };
 }

@@ -49,7 +49,7 @@ internal sealed class ClientPace(KafkaLogin login, FailureBrake brake, TimeProvi
             _hasProduced = true;
             Charge(QuotaKind.ProducedBytes, 0);
         }
-        else if (api == ApiKey.Fetch && !_hasFetched)
+        else if (api is ApiKey.Fetch or ApiKey.ShareFetch && !_hasFetched)
         {
             _hasFetched = true;
             Charge(QuotaKind.FetchedBytes, 0);

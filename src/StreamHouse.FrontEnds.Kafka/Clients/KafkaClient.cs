@@ -56,6 +56,9 @@ internal sealed class KafkaClient(KafkaEndpoint listener, IPEndPoint remote, IPE
     /// <summary>Null until the client sends a batch that may be too late for its parent. Only the reader of requests uses it.</summary>
     public LateBatches? Late { get; set; }
 
+    /// <summary>The number of share sessions that this connection has opened. Guarded by the lock of their table.</summary>
+    public int ShareSessions { get; set; }
+
     /// <summary>The promised ends that this connection has learnt.</summary>
     public SeenPromises Promises { get; } = new();
 

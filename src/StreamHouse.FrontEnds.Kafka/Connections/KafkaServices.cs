@@ -32,7 +32,7 @@ internal sealed record KafkaServices(
     /// <summary>Returns the memory that requests of an API count towards.</summary>
     public RequestMemory MemoryOf(ApiKey api) => api switch
     {
-        ApiKey.Fetch or ApiKey.JoinGroup or ApiKey.SyncGroup => WaitingMemory,
+        ApiKey.Fetch or ApiKey.ShareFetch or ApiKey.JoinGroup or ApiKey.SyncGroup => WaitingMemory,
         ApiKey.SaslAuthenticate => LoginMemory,
         _ => Memory,
     };

@@ -3,6 +3,12 @@ using StreamHouse.Kafka;
 
 namespace StreamHouse.FrontEnds.Kafka.Dispatch;
 
+/// <summary>A response with records, which count towards the fetch quota.</summary>
+internal interface IFetchedResponse
+{
+    long FetchedBytes { get; }
+}
+
 /// <summary>Creates replies.</summary>
 internal static class TypedReply
 {
@@ -41,6 +47,8 @@ internal sealed class TypedReply<TResponse> : PendingReply
 
     public override bool IsCompleted => _task is null or { IsCompleted: true };
 
+    public override long FetchedBytes => (Response as IFetchedResponse)?.FetchedBytes ?? 0;
+
     private TResponse Response => _task is { } task ? task.GetAwaiter().GetResult() : _response!;
 
     public override void OnCompleted(Action continuation) => _task!.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(continuation);
@@ -59,7 +67,7 @@ internal sealed class TypedReply<TResponse> : PendingReply
         {
             fields.ErrorWritten = null;
         }
-        HasFailed = fields.Errors > errors;
+        HasFailed = fields.Errors > errors && FetchedBytes == 0;
         _metrics.Answered(_header.ApiKey, _arrived);
         return ReplyKind.Answer;
     }

@@ -42,7 +42,9 @@ internal sealed class ConsumerGroupDescribeHandler(IGroupCoordinator groups) : I
             {
                 return Failed(
                     name, KafkaErrorCode.GroupIdNotFound,
-                    group.State == GroupState.Dead ? "The group does not exist." : "The group uses the classic protocol. Send DescribeGroups.");
+                    group.State == GroupState.Dead ? "The group does not exist."
+                    : group.Type == GroupType.Share ? "This is a share group. Send ShareGroupDescribe."
+                    : "The group uses the classic protocol. Send DescribeGroups.");
             }
 
             // A regular expression must not reveal topics to a caller who has no right to know them.

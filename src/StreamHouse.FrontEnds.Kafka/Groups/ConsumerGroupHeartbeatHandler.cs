@@ -85,7 +85,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(IBroker broker, TopicPattern
         };
     }
 
-    private static bool IsBlank(string? id) => id is not null && id.All(c => c <= ' ');
+    internal static bool IsBlank(string? id) => id is not null && id.All(c => c <= ' ');
 
     // Kafka demands only that a join has another value than -1. After the join, some clients send 0 for an unchanged timeout.
     private static TimeSpan? RebalanceTimeoutOf(Request request) =>

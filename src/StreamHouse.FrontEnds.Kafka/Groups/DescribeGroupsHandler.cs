@@ -45,12 +45,12 @@ internal sealed class DescribeGroupsHandler(IGroupCoordinator groups) : IKafkaHa
         {
             call.Caller.Demand(RightTo.DescribeGroup, name);
             GroupDescription group = await groups.DescribeAsync(name, call.Client.Closed);
-            bool isClassic = group is not { Type: GroupType.Consumer, Members.Count: > 0 };
+            bool isClassic = group is not ({ Type: GroupType.Consumer, Members.Count: > 0 } or { Type: GroupType.Share });
             if (call.Version >= NotFoundVersion && (!isClassic || group.State == GroupState.Dead))
             {
                 return Failed(
                     name, KafkaErrorCode.GroupIdNotFound,
-                    isClassic ? "The group does not exist." : "The group uses the consumer protocol. Send ConsumerGroupDescribe.");
+                    isClassic ? "The group does not exist." : $"The group uses the {group.Type.Name()} protocol. Send {group.Type}GroupDescribe.");
             }
             if (!isClassic)
             {

@@ -16,6 +16,7 @@ internal static class GroupCallCodec
         [nameof(SyncCall)] = RunAsync<SyncCall, SyncResult>,
         [nameof(HeartbeatCall)] = RunAsync<HeartbeatCall, Contracts.BrokerErrorCode>,
         [nameof(MemberHeartbeatCall)] = RunAsync<MemberHeartbeatCall, MemberHeartbeatResult>,
+            [nameof(ShareHeartbeatCall)] = RunAsync<ShareHeartbeatCall, MemberHeartbeatResult>,
         [nameof(CheckEpochCall)] = RunAsync<CheckEpochCall, Contracts.BrokerErrorCode>,
         [nameof(LeaveCall)] = RunAsync<LeaveCall, LeaveResult>,
         [nameof(CommitCall)] = RunAsync<CommitCall, IReadOnlyList<Contracts.BrokerErrorCode>>,

@@ -3,7 +3,7 @@
 
 namespace StreamHouse.Kafka.Messages;
 
-/// <summary>Response of <see cref="ApiKey.ShareGroupHeartbeat"/>, versions 1 to 1. Joins a share group (KIP-932). The server refuses it.</summary>
+/// <summary>Response of <see cref="ApiKey.ShareGroupHeartbeat"/>, versions 1 to 1. Joins, stays in or leaves a share group (KIP-932).</summary>
 public sealed class ShareGroupHeartbeatResponse : IKafkaMessage<ShareGroupHeartbeatResponse>, IThrottledResponse
 {
     /// <inheritdoc/>

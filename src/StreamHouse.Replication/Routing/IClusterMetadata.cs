@@ -35,10 +35,10 @@ internal sealed class SqlPlainVariants(ISqlExecutor sql) : IPlainVariants
         TopicId topic, Dictionary<string, string> before, Dictionary<string, string> after, CancellationToken ct) => sql.WriteAsync(
         s => SettingsOf(s, topic).ToHashSet().SetEquals(before) && TopicSql.ChangeConfig(s, topic, _ => TopicConfig.Parse(after)) is not null, ct);
 
-    public Task<List<string>> ListGroupsWithMembersAsync(CancellationToken ct) => sql.ReadAsync(GroupSql.ListGroupsWithMembers, ct);
+    public Task<List<string>> ListGroupsWithMembersAsync(CancellationToken ct) => sql.ReadAsync(ShareGroupSql.ListAllWithMembers, ct);
 
     public Task<List<StoredMembers>> ReadMembersAsync(HashSet<string> groups, CancellationToken ct) =>
-        sql.ReadAsync(s => GroupSql.ListMembers(s, groups.Contains), ct);
+        sql.ReadAsync(s => ShareGroupSql.ListAllMembers(s, groups.Contains), ct);
 
     private static ImmutableSortedDictionary<string, string> SettingsOf(SqlSession session, TopicId topic) =>
         (TopicSql.List(session).Find(t => t.Id == topic) ?? throw TopicSql.Unknown(topic)).Config.Overrides;

@@ -39,6 +39,7 @@ internal static class GroupSql
             INSERT INTO group_offsets (group_id, topic_id, partition, "offset", leader_epoch, metadata, committed_at, turn)
             SELECT @group, t.id, @partition, @offset, @epoch, @metadata, @committedAt, {StagedOffsetSql.HighestTurn}
               FROM topics t WHERE t.id = @topic AND t.deleted_at IS NULL AND t.partitions > @partition
+               AND NOT EXISTS (SELECT 1 FROM queue_groups q WHERE q.group_id = @group)
             ON CONFLICT (group_id, topic_id, partition) DO UPDATE SET
               "offset" = excluded."offset", leader_epoch = excluded.leader_epoch, metadata = excluded.metadata, committed_at = excluded.committed_at,
               turn = CASE WHEN excluded.turn > group_offsets.turn THEN excluded.turn ELSE group_offsets.turn END, copied = 0
@@ -55,6 +56,10 @@ internal static class GroupSql
                 values[5] = offset.Metadata;
                 values[6] = offset.CommittedAt.ToUnixTimeMilliseconds();
             });
+        if (stored.Contains(0))
+        {
+            ShareGroupSql.RefuseShare(session, group, BrokerErrorCode.GroupNotFound);
+        }
         Array.Sort(order, stored);
         return Array.ConvertAll(stored, rows => rows == 1);
     }
@@ -179,6 +184,7 @@ internal static class GroupSql
 
     public static bool DeleteGroup(SqlSession session, string group)
     {
+        ShareGroupSql.RefuseShare(session, group, BrokerErrorCode.InconsistentGroupProtocol);
         bool known = Find(session, group) is not null;
         session.Execute("DELETE FROM staged_offsets WHERE group_id = @group", ("@group", group));
         session.Execute("DELETE FROM group_offsets WHERE group_id = @group", ("@group", group));

@@ -461,18 +461,19 @@ public sealed partial class SqlMetadataStore : IMetadataStore, IOwnerStore, IAcc
         WriteAsync(group, lease, s => GroupSql.DeleteOffsets(s, group, partitions), ct);
 
     /// <inheritdoc/>
-    public Task<StoredGroup?> FindGroupAsync(string group, CancellationToken ct) => _sql.ReadAsync(s => GroupSql.Find(s, group), ct);
+    public Task<StoredGroup?> FindGroupAsync(string group, CancellationToken ct) => _sql.ReadAsync(s => ShareGroupSql.FindAny(s, group), ct);
 
     /// <inheritdoc/>
-    public async Task<IReadOnlyList<StoredGroup>> ListGroupsAsync(CancellationToken ct) => await _sql.ReadAsync(GroupSql.List, ct);
+    public async Task<IReadOnlyList<StoredGroup>> ListGroupsAsync(CancellationToken ct) => await _sql.ReadAsync(ShareGroupSql.ListAll, ct);
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<StoredMembers>> ListMembersAsync(CancellationToken ct, Func<string, bool>? isWanted = null) =>
-        await _sql.ReadAsync(s => GroupSql.ListMembers(s, isWanted), ct);
+        await _sql.ReadAsync(s => ShareGroupSql.ListAllMembers(s, isWanted), ct);
 
     /// <inheritdoc/>
     public Task SaveGenerationAsync(StoredGroup group, byte[]? members, CancellationToken ct, CoordinatorLease? lease = null) =>
-        WriteAsync(group.Group, lease, s => GroupSql.SaveGeneration(s, group, members), ct);
+        group.IsShare ? _sql.WriteInOrderAsync(group.Group, s => ShareGroupSql.Save(s, group, members, lease), ct)
+            : WriteAsync(group.Group, lease, s => GroupSql.SaveGeneration(s, group, members), ct);
 
     /// <inheritdoc/>
     public Task SetEmptiedAsync(string group, DateTimeOffset? emptiedAt, CancellationToken ct, CoordinatorLease? lease = null) =>

@@ -30,6 +30,8 @@ internal static class StagedOffsetSql
 
     public static bool[] Stage(SqlSession session, string group, IReadOnlyList<GroupOffset> offsets, StagingTransaction transaction)
     {
+        ShareGroupSql.RefuseShare(session, group, BrokerErrorCode.GroupNotFound);
+
         // The lock makes the end of the transaction wait. Otherwise these offsets could arrive after it, and become part of the next one.
         if (!session.LockShared(
             "SELECT 1 FROM transactional_ids WHERE producer_id = @producer AND number = @number AND state = 1",

@@ -119,18 +119,6 @@ public sealed class ConsumerProtocolTests(S3Server s3) : IClassFixture<S3Server>
         await FinishAsync(flood);
     }
 
-    [Fact]
-    public async Task A_share_consumer_gets_an_error_instead_of_waiting()
-    {
-        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
-        string library = Path.Combine(ClientProcess.Folder, "librdkafka-2.16", "librdkafka.so.1");
-
-        ToolRun run = await Tool.RunAsync(
-            "/usr/bin/python3", [Path.Combine(ClientProcess.Folder, "share_consumer.py"), library, server.Kafka, Topic], "");
-
-        run.Output.ShouldContain("not supported", customMessage: run.Error);
-    }
-
     private static async Task<CliRun> StreamctlAsync(Uri server, params string[] arguments)
     {
         CliRun run = await CliRun.RunAsync(server, arguments);

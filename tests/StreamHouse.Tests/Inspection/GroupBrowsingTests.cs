@@ -39,6 +39,20 @@ public sealed class GroupBrowsingTests(InspectionRig rig) : IClassFixture<Inspec
     }
 
     [Fact]
+    public async Task A_share_group_is_listed_and_described_without_committed_offsets()
+    {
+        await rig.FillAsync("shared", 1);
+        await rig.Server.Engine.Broker.Groups.ShareHeartbeatAsync(
+            new() { Group = "sharing", MemberId = "worker", Epoch = 0, Topics = ["shared"] }, Ct);
+
+        (await Groups.SearchAsync("sharing")).ShouldHaveSingleItem().Lag.ShouldBe(0);
+        (await Groups.GetLagAsync("sharing")).Partitions.ShouldBeEmpty();
+        (await rig.Client.Admin.DescribeGroupAsync("sharing")).Members.ShouldHaveSingleItem();
+        (await rig.ReadAsync("/v1/groups")).ToJsonString().ShouldContain("\"share\"");
+        (await rig.ReadAsync("/v1/groups/sharing")).ToJsonString().ShouldContain("worker");
+    }
+
+    [Fact]
     public async Task Groups_are_searched_and_paged()
     {
         await rig.FillAsync("paged", 1);

@@ -13,6 +13,11 @@ internal static class ObjectDifference
             return ReferenceEquals(expected, actual) ? null : $"{path}: {expected ?? "null"} and {actual ?? "null"}";
         }
 
+        if (expected is ReadOnlyMemory<byte> memory)
+        {
+            return Find(memory.ToArray(), ((ReadOnlyMemory<byte>)actual).ToArray(), path);
+        }
+
         if (expected is Array left)
         {
             var right = (Array)actual;

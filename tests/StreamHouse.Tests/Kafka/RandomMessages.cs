@@ -66,6 +66,7 @@ internal sealed class RandomMessages(int seed)
         "uuid" => RandomGuid(),
         "string" => Strings[_random.Next(Strings.Length)],
         "bytes" when field.Name == "Records" && !WritesRecords => Array.Empty<byte>(),
+        "memory" => new ReadOnlyMemory<byte>(RandomBytes(_random.Next(300))),
         "bytes" => RandomBytes(_random.Next(300)),
         _ => Create(type, api, field.Struct!, version),
     };

@@ -94,7 +94,8 @@ internal sealed class ReferenceEncoder(ApiSchema api, int version)
                 Length(bytes, text?.Length ?? -1, 2);
                 bytes.AddRange(text ?? []);
                 break;
-            case "bytes":
+            case "bytes" or "memory":
+                value = value is ReadOnlyMemory<byte> memory ? memory.ToArray() : value;
                 Length(bytes, ((byte[]?)value)?.Length ?? -1, 4);
                 bytes.AddRange((byte[]?)value ?? []);
                 break;

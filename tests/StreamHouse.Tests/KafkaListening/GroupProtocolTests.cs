@@ -9,15 +9,10 @@ public sealed class GroupProtocolTests
     private const ApiKey StreamsGroupHeartbeat = (ApiKey)88;
 
     [Fact]
-    public async Task Share_groups_are_refused_with_advice_and_streams_groups_are_not_advertised()
+    public async Task Streams_groups_are_not_advertised()
     {
         await using ListenerRig rig = await ListenerRig.StartAsync();
         RawClient client = await rig.ConnectAsync();
-
-        ShareGroupHeartbeatResponse refused =
-            await client.CallAsync<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse>(new() { GroupId = "g", MemberId = "m" }, 1);
-        refused.ErrorCode.ShouldBe(KafkaErrorCode.UnsupportedVersion);
-        refused.ErrorMessage.ShouldNotBeNull().ShouldContain("Use a consumer group");
 
         (await client.CallAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0)).ApiKeys
             .ShouldNotContain(api => api.ApiKey == (short)StreamsGroupHeartbeat);

@@ -151,6 +151,12 @@ internal sealed class RawClient : IDisposable
         _tcp.Dispose();
     }
 
+    /// <summary>Opens a share session with partition 0, and does not wait.</summary>
+    public static ShareFetchRequest ShareFetchOf(Guid topic, string group = "g", string member = "m") =>
+        new() { GroupId = group, MemberId = member, MaxRecords = 500, Topics = [new() { TopicId = topic, Partitions = [new()] }] };
+
+    public Task<ShareFetchResponse> FetchAsync(ShareFetchRequest request) => CallAsync<ShareFetchRequest, ShareFetchResponse>(request, 2);
+
     public void Dispose()
     {
         _stream?.Dispose();

@@ -64,6 +64,21 @@ public sealed class QuotaTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Share_consumer_gets_small_responses_that_name_its_pause()
+    {
+        _rig.Clock.Stop();
+        await FillAsync(3);
+        TopicId topic = _rig.Engine.Broker.Topics.Find("t")!.Id;
+        await _rig.Engine.Broker.Queues.ResetAsync("g", topic, new Dictionary<int, long> { [0] = 0 }, Ct);
+        await _rig.SetQuotaAsync(new QuotaEntity(ClientId: "raw"), QuotaKind.FetchedBytes, 100);
+
+        ShareFetchResponse response = await (await _rig.ConnectAsync("admin")).FetchAsync(RawClient.ShareFetchOf(topic.Value));
+
+        response.Responses[0].Partitions[0].Records.Length.ShouldBeInRange(10_000, 10_100);
+        response.ThrottleTimeMs.ShouldBeInRange(80_000, 101_000);
+    }
+
+    [Fact]
     public async Task Response_counts_while_its_client_logs_in_again()
     {
         await using SecuredRig rig = await SecuredRig.StartAsync(new SecurityOptions { SessionLifetime = TimeSpan.FromHours(1) });

@@ -51,7 +51,7 @@ internal sealed class SplitAdmin(
         Refuse(present, (parents ?? present.Partitions) == present.Partitions ? null : $"It has {present.Partitions} partitions by now.");
         Refuse(present, SplitRules.FindObstacle(present, partitioner, await topics.IsMirror(topic, ct)));
         Place(present);
-        List<StoredMembers> readers = [.. (await _groups.ListMembersAsync(ct)).Where(group => StoredReaders.Reads(group, present.Name))];
+        List<StoredMembers> readers = [.. (await _groups.ListMembersAsync(ct)).Where(g => !g.Group.IsShare && StoredReaders.Reads(g, present.Name))];
         Refuse(present, await FindStreamsAsync(present, readers, ct));
         Refuse(present, await FindScheduledQueueAsync(topic, ct));
         KeySample sample = await KeySample.TakeAsync(present, partitions, decompressedBytesMax, ct);

@@ -15,7 +15,7 @@ public sealed class GoldenTests
 {
     private const int SequencesAtOnce = 8;
 
-    private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Kafka", "Golden");
+    internal static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Kafka", "Golden");
 
     private static readonly Dictionary<string, ApiSchema> Schemas =
         Generator.ReadSchemas(Path.Combine(AppContext.BaseDirectory, "Schemas")).ToDictionary(s => s.Name);
@@ -70,7 +70,8 @@ public sealed class GoldenTests
         AcceptedDifferences accepted = new(Path.Combine(Folder, "accepted-security.json"));
         List<StepDifference> differences = [];
         int played = 0;
-        foreach ((string lifetime, string[] files) in new (string, string[])[] { ("0s", ["security", "quotas"]), ("1h", ["reauthentication"]) })
+        (string, string[])[] runs = [("0s", ["security", "share-rights", "quotas"]), ("1h", ["reauthentication"])];
+        foreach ((string lifetime, string[] files) in runs)
         {
             await using SecuredServer server = await SecuredServer.StartAsync(TestSite.Quiet.With(
                 $"Security:SessionLifetime={lifetime}", "Limits:WrongPasswordsPerSecondMax=100", $"Platform={platform}"));
@@ -85,7 +86,7 @@ public sealed class GoldenTests
         ShouldBeNone(differences, "different responses");
         if (name is null)
         {
-            played.ShouldBe(195 + 20 + 17);
+            played.ShouldBe(195 + 4 + 20 + 17);
             ShouldBeNone(accepted.Unused, "accepted differences that no response shows any more: remove them from accepted-security.json");
         }
     }
@@ -106,7 +107,7 @@ public sealed class GoldenTests
         differences.Select(d => d.ToString()).ShouldBe(["wrong, step 1, DeleteTopics v5 /responses/error_code: Kafka 41, here 3"]);
     }
 
-    private static void ShouldBeNone<T>(IEnumerable<T> found, string what)
+    internal static void ShouldBeNone<T>(IEnumerable<T> found, string what)
     {
         string[] lines = [.. found.Select(f => $"{f}")];
         if (lines.Length > 0)
@@ -121,6 +122,11 @@ public sealed class GoldenTests
     {
         await using EmbeddedServer server = await TestSite.Quiet.With(Tier.IsQuick ? BackgroundWork.None : BackgroundWork.AllButRetention)
             .With("Groups:InitialRebalanceDelay=1ms", $"Platform={platform}").StartEmbeddedAsync();
+        return await PlayAsync(sequences, accepted, server);
+    }
+
+    internal static async Task<List<StepDifference>> PlayAsync(RecordedSequence[] sequences, AcceptedDifferences accepted, EmbeddedServer server)
+    {
         IPEndPoint address = IPEndPoint.Parse(server.Kafka);
         ConcurrentBag<(int Index, List<StepDifference> Differences)> played = [];
         await Parallel.ForEachAsync(sequences.Index(), new ParallelOptions { MaxDegreeOfParallelism = SequencesAtOnce }, async (sequence, _) =>

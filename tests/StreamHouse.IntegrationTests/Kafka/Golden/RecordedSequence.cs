@@ -77,6 +77,15 @@ internal sealed record RecordedStep(
     /// <summary>A message to send without a header, in place of a request.</summary>
     public string? Raw { get; init; }
 
+    /// <summary>Whether to send the request again until its response matches.</summary>
+    public bool IsPolled { get; init; }
+
+    /// <summary>A time to wait, in place of a request.</summary>
+    public int? PauseMs { get; init; }
+
+    /// <summary>Whether the step closes its connection, in place of a request.</summary>
+    public bool Closes { get; init; }
+
     /// <summary>Whether the server must have seen this request before the next one, on another connection.</summary>
     public bool NeedsHeadStart(RecordedStep? next) => Kind == ResponseKind.Later && next?.Connection != Connection;
 
@@ -104,6 +113,8 @@ internal sealed record RecordedStep(
             json.TryGetProperty("again", out JsonElement again) && again.GetBoolean())
         {
             User = Text("as"), Mechanism = Text("by") ?? "PLAIN", Raw = Text("raw"),
+            IsPolled = json.TryGetProperty("until", out _), Closes = json.TryGetProperty("close", out _),
+            PauseMs = json.TryGetProperty("pause", out JsonElement pause) ? pause.GetInt32() : null,
         };
     }
 }

@@ -56,6 +56,8 @@ internal sealed partial class ResponseComparer(RunNames names)
         {
             (JsonValueKind.Object, WireStruct value) => Struct(path, expected, value),
             (JsonValueKind.Array, byte[] records) => [.. RecordedBatches.Compare(path, expected, records, names)],
+            (JsonValueKind.Object, byte[] records) => RecordedShares.CompareRecords(path, expected, records, names),
+            (JsonValueKind.Array, List<object?> ranges) when name == "acquired_records" => RecordedShares.CompareRanges(path, expected, ranges),
             (JsonValueKind.Array, List<object?> elements) => Set(path, name, expected, elements),
             _ => Scalar(path, name, expected, actual),
         };

@@ -71,7 +71,7 @@ internal sealed class ResponseReader(ApiSchema api, short version)
     private object? Element(ref KafkaReader reader, FieldSchema field) => field.Type switch
     {
         "string" => reader.ReadNullableString(_flexible),
-        "bytes" => reader.ReadNullableBytes(_flexible),
+        "bytes" or "memory" => reader.ReadNullableBytes(_flexible),
         "uuid" => Base64Url.EncodeToString(reader.ReadUuid().ToByteArray(bigEndian: true)),
         "bool" => reader.ReadBool(),
         "int8" => (long)reader.ReadInt8(),

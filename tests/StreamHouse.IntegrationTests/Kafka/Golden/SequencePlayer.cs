@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using StreamHouse.Kafka;
@@ -24,6 +25,7 @@ internal sealed class SequencePlayer(IPEndPoint server, IReadOnlyDictionary<stri
 
     // The server must have seen a request before the next one goes out on another connection. Nothing shows when it has.
     private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan PollTime = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<string, (RawClient Client, Queue<int> Pending)> _connections = [];
     private readonly RunNames _names = new(prefix);
@@ -38,8 +40,10 @@ internal sealed class SequencePlayer(IPEndPoint server, IReadOnlyDictionary<stri
         {
             RecordedStep step = sequence.Steps[i];
             RecordedStep? next = i + 1 < sequence.Steps.Count ? sequence.Steps[i + 1] : null;
-            IEnumerable<StepDifference> differences = (await PlayAsync(step, next)).Select(d => new StepDifference(sequence, i + 1, d));
-            found.AddRange(differences.Where(d => !accepted.Contains(d)));
+            long began = Stopwatch.GetTimestamp();
+            found.AddRange(await Eventually.ValueAsync(
+                async () => (await PlayAsync(step, next)).ConvertAll(d => new StepDifference(sequence, i + 1, d)).FindAll(d => !accepted.Contains(d)),
+                differences => differences.Count == 0 || !step.IsPolled || Stopwatch.GetElapsedTime(began) > PollTime));
         }
         return found;
     }
@@ -54,6 +58,17 @@ internal sealed class SequencePlayer(IPEndPoint server, IReadOnlyDictionary<stri
 
     private async Task<List<ResponseDifference>> PlayAsync(RecordedStep step, RecordedStep? next)
     {
+        if (step.PauseMs is { } pause)
+        {
+            await RealTime.PassAsync(pause);
+            return [];
+        }
+        if (step.Closes)
+        {
+            _connections[step.Connection].Client.Dispose();
+            _connections.Remove(step.Connection);
+            return [];
+        }
         if (step.Raw is { } raw)
         {
             // All recorded messages of this kind are refused.

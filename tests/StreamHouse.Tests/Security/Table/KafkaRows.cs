@@ -50,7 +50,19 @@ internal static class KafkaRows
         Row<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(
             new() { GroupId = Group, MemberId = "m", MemberEpoch = 5, SubscribedTopicNames = [Topic] }, OnGroup(Read), OnTopic(Describe)),
         Row<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>(new() { GroupIds = [Group] }, OnGroup(Describe)),
-        Row<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse>(new() { GroupId = Group }),
+        Row<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse>(
+            new() { GroupId = Group, MemberId = "m", MemberEpoch = 5, SubscribedTopicNames = [Topic] }, OnGroup(Read), OnTopic(Describe)),
+        Row<ShareGroupDescribeRequest, ShareGroupDescribeResponse>(new() { GroupIds = [Group] }, OnGroup(Describe)),
+        Row<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse>(
+            new() { Groups = [new() { GroupId = Group, Topics = [new() { TopicName = Topic, Partitions = [0] }] }] },
+            OnGroup(Describe), OnTopic(Describe)),
+
+        // The rights on topics need a topic id or a share group here. The recordings in share-rights.jsonl check them.
+        Row<ShareFetchRequest, ShareFetchResponse>(new() { GroupId = Group, MemberId = "m" }, OnGroup(Read)),
+        Row<ShareAcknowledgeRequest, ShareAcknowledgeResponse>(new() { GroupId = Group, MemberId = "m" }, OnGroup(Read)),
+        Row<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>(new() { GroupId = Group }, OnGroup(Read)),
+        Row<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>(new() { GroupId = Group }, OnGroup(Delete)),
+
         Row<LeaveGroupRequest, LeaveGroupResponse>(new() { GroupId = Group }, 1, null, OnGroup(Read)),
         Row<OffsetCommitRequest, OffsetCommitResponse>(
             new() { GroupId = Group, Topics = [new() { Name = Topic, Partitions = [new()] }] }, 9, null, OnGroup(Read), OnTopic(Read)),

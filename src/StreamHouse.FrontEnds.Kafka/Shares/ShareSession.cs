@@ -1,0 +1,46 @@
+using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Kafka.Clients;
+using StreamHouse.Kafka;
+
+namespace StreamHouse.FrontEnds.Kafka.Shares;
+
+/// <summary>The partitions from which a member takes records through this server. <see cref="ShareSessions"/> guards its changes.</summary>
+internal sealed class ShareSession(string group, string member)
+{
+    public const int OpenEpoch = 0;
+    public const int CloseEpoch = -1;
+
+    public string Group => group;
+
+    public string Member => member;
+
+    /// <summary>Names the member in the locks of its records. It is the same on all servers.</summary>
+    public long Holder { get; } = (long)StableHash.Of(member);
+
+    /// <summary>The epoch of the next request.</summary>
+    public int Epoch { get; set; }
+
+    /// <summary>A change replaces the array, so a request can use it without the lock.</summary>
+    public SharePartition[] Partitions { get; set; } = [];
+
+    /// <summary>The connection that has opened the session. Null once the session has ended.</summary>
+    public KafkaClient? Owner { get; set; }
+
+    public CancellationTokenRegistration OwnerClosed { get; set; }
+
+    /// <summary>The number of requests in progress.</summary>
+    public int Requests { get; set; }
+}
+
+/// <summary>A partition of a share session.</summary>
+internal sealed class SharePartition(TopicPartition key)
+{
+    public TopicPartition Key => key;
+
+    /// <summary>The error that the client has last seen. Null until a response has named the partition.</summary>
+    public KafkaErrorCode? LastError { get; set; }
+
+    /// <summary>Whether its topic has existed during the session.</summary>
+    public bool WasFound { get; set; }
+}

@@ -1,0 +1,132 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Queues;
+using StreamHouse.Contracts.Threading;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Kafka.Clients;
+using StreamHouse.Kafka;
+
+namespace StreamHouse.FrontEnds.Kafka.Shares;
+
+/// <summary>
+/// The share sessions of a server. A session ends with the connection that has opened it, and then releases its records. Thread-safe.
+/// </summary>
+internal sealed class ShareSessions(IBroker broker, int sessionsMax)
+{
+    public const int PerConnectionMax = 64;
+
+    private const int PartitionsMax = 1_000_000;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<(string Group, string Member), ShareSession> _sessions = [];
+    private int _partitions;
+
+    /// <summary>Opens, continues or closes a session for a request. The caller must call <see cref="EndAsync"/>.</summary>
+    /// <exception cref="PartRefusedException">The session is missing, has another epoch, or passes a limit. Nothing has changed.</exception>
+    public ShareSession Begin(string group, string member, int epoch, KafkaClient client, TopicPartition[] added, TopicPartition[] forgotten)
+    {
+        lock (_lock)
+        {
+            ShareSession session = _sessions.GetValueOrDefault((group, member)) ?? new(group, member);
+            if (epoch == ShareSession.OpenEpoch)
+            {
+                RequireRoom((session.Owner is not null || _sessions.Count < sessionsMax)
+                    && (session.Owner == client || client.ShareSessions < PerConnectionMax));
+                Change(session, [], added, []);
+                Detach(session);
+                (_sessions[(group, member)], session.Owner) = (session, client);
+                client.ShareSessions++;
+            }
+            else if (session.Owner is null)
+            {
+                throw new PartRefusedException(KafkaErrorCode.ShareSessionNotFound, "The member has no share session. Fetch with epoch 0.");
+            }
+            else if (epoch == ShareSession.CloseEpoch)
+            {
+                Detach(session);
+            }
+            else if (epoch != session.Epoch)
+            {
+                throw new PartRefusedException(KafkaErrorCode.InvalidShareSessionEpoch, $"The session expects epoch {session.Epoch}, not {epoch}.");
+            }
+            else if (added.Length + forgotten.Length > 0)
+            {
+                Change(session, session.Partitions, added, forgotten);
+            }
+            session.Epoch = epoch == ShareSession.CloseEpoch ? epoch : (epoch % int.MaxValue) + 1;
+            session.Requests++;
+            if (epoch == ShareSession.OpenEpoch)
+            {
+                session.OwnerClosed = client.Closed.Register(() => Disconnect(session, client));
+            }
+            return session;
+        }
+    }
+
+    /// <summary>Ends a request. The last request of an ended session releases the records, because an earlier release would miss its take.</summary>
+    public Task EndAsync(ShareSession session)
+    {
+        lock (_lock)
+        {
+            if (--session.Requests > 0 || session.Owner is not null)
+            {
+                return Task.CompletedTask;
+            }
+            _sessions.Remove((session.Group, session.Member));
+            _partitions -= session.Partitions.Length;
+        }
+        return ReleaseAsync(session);
+    }
+
+    private static void RequireRoom(bool hasRoom)
+    {
+        if (!hasRoom)
+        {
+            throw new PartRefusedException(
+                KafkaErrorCode.ShareSessionLimitReached, "There are too many share sessions, or partitions in them. Close some, or add a server.");
+        }
+    }
+
+    private static void Detach(ShareSession session)
+    {
+        session.OwnerClosed.Unregister();
+        session.Owner?.ShareSessions -= 1;
+        session.Owner = null;
+    }
+
+    private void Change(ShareSession session, SharePartition[] kept, TopicPartition[] added, TopicPartition[] forgotten)
+    {
+        // ExceptBy also drops a partition that is named again.
+        SharePartition[] next = [.. kept.Concat(added.Select(static key => new SharePartition(key))).ExceptBy(forgotten, static p => p.Key)];
+        int all = _partitions - session.Partitions.Length + next.Length;
+        RequireRoom(next.Length <= ShareChecks.EntriesMax && all <= PartitionsMax);
+        (_partitions, session.Partitions) = (all, next);
+    }
+
+    private void Disconnect(ShareSession session, KafkaClient client)
+    {
+        lock (_lock)
+        {
+            if (session.Owner != client)
+            {
+                return;
+            }
+            Detach(session);
+            session.Requests++;
+        }
+        _ = EndAsync(session);
+    }
+
+    private async Task ReleaseAsync(ShareSession session)
+    {
+        await SharedThread.LeaveAsync();
+        SettlementKind kind = session.Epoch == ShareSession.CloseEpoch ? SettlementKind.Closed : SettlementKind.Disconnected;
+
+        // After an error, the member may hold records through another server, or may lack the right to release any.
+        Settlement[] all =
+            [.. session.Partitions.Where(p => p.LastError == KafkaErrorCode.None).Select(p => new Settlement(p.Key, session.Holder, kind, []))];
+
+        // If this fails, the records return when their locks expire.
+        Task released = broker.Queues.SettleAsync(session.Group, all, CancellationToken.None);
+        await released.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+}
