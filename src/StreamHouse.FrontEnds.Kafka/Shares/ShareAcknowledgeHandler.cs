@@ -25,7 +25,9 @@ internal sealed class ShareAcknowledgeHandler(IBroker broker, ShareSessions sess
         try
         {
             ShareAcknowledgements acks = new(broker, call.Caller, session, request.IsRenewAck);
-            acks.Add(request.Topics.SelectMany(t => t.Partitions, (t, p) => (
+
+            // Kafka omits a partition without ranges from the response.
+            acks.Add(request.Topics.SelectMany(t => t.Partitions.Where(p => p.AcknowledgementBatches.Length > 0), (t, p) => (
                 new TopicPartition(new(t.TopicId), p.PartitionIndex),
                 p.AcknowledgementBatches.Select(b => new AcknowledgedRange(b.FirstOffset, b.LastOffset, b.AcknowledgeTypes)))));
             acks.Complete(await broker.Queues.SettleAsync(session.Group, acks.Settlements, call.Client.Closed));

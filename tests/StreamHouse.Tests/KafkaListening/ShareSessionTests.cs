@@ -12,7 +12,7 @@ public sealed class ShareSessionTests
     [Fact]
     public async Task Sessions_and_requests_are_limited_and_a_closed_connection_makes_room()
     {
-        await using ListenerRig rig = await ListenerRig.StartAsync(new() { ConnectionsMax = ShareSessions.PerConnectionMax + 1 });
+        await using ListenerRig rig = await ListenerRig.StartAsync(options: new() { ConnectionsMax = ShareSessions.PerConnectionMax + 1 });
         (RawClient first, RawClient second) = (await rig.ConnectAsync(), await rig.ConnectAsync());
         for (int i = 0; i < ShareSessions.PerConnectionMax; i++)
         {
@@ -38,7 +38,7 @@ public sealed class ShareSessionTests
     public async Task A_connection_that_breaks_during_a_wait_releases_its_records_and_its_memory()
     {
         // The memory suffices for one response.
-        await using ListenerRig rig = await ListenerRig.StartAsync(new() { FetchesBytesMax = 1 << 20 });
+        await using ListenerRig rig = await ListenerRig.StartAsync(options: new() { FetchesBytesMax = 1 << 20 });
         (RawClient holder, ShareFetchRequest fetch) = await TakeAsync(rig, "none");
         (fetch.ShareSessionEpoch, fetch.MinBytes, fetch.MaxWaitMs) = (1, 1, RawClient.EndlessMs);
         await holder.BeginAsync(RawClient.Frame(fetch, 2, 7));

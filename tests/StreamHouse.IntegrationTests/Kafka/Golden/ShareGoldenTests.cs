@@ -24,7 +24,7 @@ public sealed class ShareGoldenTests
         await PlayAsync(server, waitsForLocks: true);
     }
 
-    internal static async Task<AcceptedDifferences> PlayAsync(EmbeddedServer server, bool waitsForLocks)
+    internal static async Task<AcceptedDifferences> PlayAsync(EmbeddedServer server, bool waitsForLocks, params string[] omitted)
     {
         RecordedSequence[] sequences =
         [
@@ -32,6 +32,7 @@ public sealed class ShareGoldenTests
                 .Where(s => s.Steps.Any(step => $"{step.Expected}".Contains("lock_timeout_ms\":15000", StringComparison.Ordinal)) == waitsForLocks),
         ];
         sequences.Length.ShouldBeGreaterThanOrEqualTo(waitsForLocks ? 3 : 93);
+        sequences = Array.FindAll(sequences, sequence => !omitted.Contains(sequence.Name));
         AcceptedDifferences accepted = new(Path.Combine(GoldenTests.Folder, "accepted-share.json"));
         GoldenTests.ShouldBeNone(await GoldenTests.PlayAsync(sequences, accepted, server), "different responses");
         return accepted;

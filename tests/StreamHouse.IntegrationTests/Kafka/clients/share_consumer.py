@@ -46,6 +46,10 @@ while actions:
         assert action == "hold" or lib.rd_kafka_share_acknowledge_type(consumer, byref(message), TYPES[action]) == 0
     if messages:
         lib.rd_kafka_messages_destroy(messages)
-check(lib.rd_kafka_share_commit_sync(consumer, 60000, byref(c_void_p())))
+results = c_void_p()
+check(lib.rd_kafka_share_commit_sync(consumer, 60000, byref(results)))
+if results:
+    # The list refers to the partitions, and the consumer's end waits for those.
+    lib.rd_kafka_topic_partition_list_destroy(results)
 check(lib.rd_kafka_share_consumer_close(consumer))
 lib.rd_kafka_share_destroy(consumer)
