@@ -16,6 +16,7 @@ using StreamHouse.FrontEnds.Grpc.Inspection;
 using StreamHouse.FrontEnds.Grpc.Limits;
 using StreamHouse.FrontEnds.Grpc.Mirrors;
 using StreamHouse.FrontEnds.Grpc.Producing;
+using StreamHouse.FrontEnds.Grpc.Queues;
 using StreamHouse.FrontEnds.Grpc.Recovery;
 using StreamHouse.FrontEnds.Grpc.Security;
 using StreamHouse.FrontEnds.Grpc.Transactions;
@@ -71,6 +72,7 @@ internal static class GrpcApi
             .AddServiceOptions<ElasticityService>(Guard)
             .AddServiceOptions<ConsumerService>(Guard)
             .AddServiceOptions<GroupService>(Guard)
+            .AddServiceOptions<QueueService>(Guard)
             .AddServiceOptions<InsightService>(Guard)
             .AddServiceOptions<RecordService>(Guard)
             .AddServiceOptions<SecurityService>(Guard)
@@ -99,6 +101,7 @@ internal static class GrpcApi
         services.AddSingleton<MirrorService>();
         services.AddSingleton<ElasticityService>();
         services.AddSingleton<GroupService>();
+        services.AddSingleton<QueueService>();
         services.AddSingleton<InsightService>().TryAddSingleton<FleetInsight>();
         services.AddSingleton<SecurityService>();
         services.AddSingleton<AuditReader>().AddSingleton<AuditService>();
@@ -138,6 +141,14 @@ internal static class GrpcApi
         endpoints.MapGrpcService<ProducerService>().WithMetadata(new Metered(QuotaKind.ProducedBytes));
         endpoints.MapGrpcService<ConsumerService>().WithMetadata(new Metered(QuotaKind.FetchedBytes));
         endpoints.MapGrpcService<RecordService>().WithMetadata(new Metered(QuotaKind.FetchedBytes));
+        endpoints.MapGrpcService<QueueService>().Add(static method =>
+        {
+            // Settlements do not wait for the quota. Otherwise a throttled worker would lose its locks.
+            if (method is RouteEndpointBuilder route && route.RoutePattern.RawText == Rpc.V1.QueueService.Receive.FullName)
+            {
+                method.Metadata.Add(new Metered(QuotaKind.FetchedBytes));
+            }
+        });
         endpoints.MapGrpcReflectionService();
     }
 

@@ -16,6 +16,7 @@ using StreamHouse.FrontEnds.Http.Mirrors;
 using StreamHouse.FrontEnds.Http.Offsets;
 using StreamHouse.FrontEnds.Http.Problems;
 using StreamHouse.FrontEnds.Http.Produce;
+using StreamHouse.FrontEnds.Http.Queues;
 using StreamHouse.FrontEnds.Http.Recovery;
 using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.FrontEnds.Http.Segments;
@@ -115,6 +116,7 @@ internal static class HttpApi
         api.MapInsight();
         api.MapOffsets();
         api.MapGroups();
+        QueueEndpoints.Map(api);
         api.MapCost();
         api.MapSegments();
         api.MapStatus();

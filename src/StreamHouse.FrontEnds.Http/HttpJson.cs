@@ -10,6 +10,7 @@ using StreamHouse.FrontEnds.Http.Mirrors;
 using StreamHouse.FrontEnds.Http.Offsets;
 using StreamHouse.FrontEnds.Http.Problems;
 using StreamHouse.FrontEnds.Http.Produce;
+using StreamHouse.FrontEnds.Http.Queues;
 using StreamHouse.FrontEnds.Http.Recovery;
 using StreamHouse.FrontEnds.Http.Segments;
 using StreamHouse.FrontEnds.Http.Status;
@@ -105,4 +106,13 @@ namespace StreamHouse.FrontEnds.Http;
 [JsonSerializable(typeof(AcceptedSplit))]
 [JsonSerializable(typeof(SplitList))]
 [JsonSerializable(typeof(UnorderedPermission))]
+[JsonSerializable(typeof(NewQueue))]
+[JsonSerializable(typeof(QueueList))]
+[JsonSerializable(typeof(QueueReceive))]
+[JsonSerializable(typeof(QueueRecords))]
+[JsonSerializable(typeof(QueueReceipts))]
+[JsonSerializable(typeof(ReceiptOutcomes))]
+[JsonSerializable(typeof(QueueRedrive))]
+[JsonSerializable(typeof(RedrivenRecords))]
+[JsonSerializable(typeof(QueueReset))]
 internal sealed partial class HttpJson : JsonSerializerContext;

@@ -1,7 +1,7 @@
 namespace StreamHouse.Contracts.Topics;
 
 /// <summary>Finds the word that a misspelled one was probably meant to be.</summary>
-internal static class Spelling
+public static class Spelling
 {
     /// <summary>The word with the fewest differing characters, or null if even that one differs in more than a third of them.</summary>
     public static string? Nearest(string text, IEnumerable<string> words)

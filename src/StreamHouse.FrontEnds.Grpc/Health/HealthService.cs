@@ -18,6 +18,7 @@ internal sealed class HealthService(ReadinessProbe probe, IHostApplicationLifeti
         {
             nameof(AdminService), nameof(ClusterService), nameof(ConsumerService), nameof(ReplicaService), nameof(RecoveryService),
             nameof(MirrorService), nameof(GroupService), nameof(ProducerService), nameof(SecurityService), nameof(ElasticityService),
+            nameof(QueueService),
         }.Select(name => $"streamhouse.v1.{name}"),
     ];
 

@@ -120,6 +120,15 @@ internal sealed class RequestRights(IBroker broker) : Interceptor
         DescribeLoadsRequest or PlanBalanceRequest => [new(RightTo.DescribeLoads)],
         SplitTopicRequest r => [new(RightTo.SplitTopic, r.Topic)],
 
+        ListQueuesRequest r => r.HasTopic ? [new(RightTo.FilterByTopic, r.Topic)] : [],
+        CreateQueueRequest r => [new(RightTo.UseQueue, r.Group), new(RightTo.UseQueueOfTopic, r.Topic)],
+        DescribeQueueRequest r => [new(RightTo.DescribeQueue, r.Group), new(RightTo.DescribeQueueOfTopic, r.Topic)],
+        ReceiveRequest r => [new(RightTo.UseQueue, r.Group), new(RightTo.UseQueueOfTopic, r.Topic)],
+        SettleRequest r => [new(RightTo.UseQueue, r.Group), new(RightTo.UseQueueOfTopic, r.Topic)],
+        RedriveQueueRequest r => [new(RightTo.UseQueue, r.Group), new(RightTo.UseQueueOfTopic, r.Topic)],
+        ResetQueueRequest r => [new(RightTo.UseQueue, r.Group), new(RightTo.UseQueueOfTopic, r.Topic)],
+        DeleteQueueRequest r => [new(RightTo.DeleteQueue, r.Group), new(RightTo.DeleteQueueOfTopic, r.Topic)],
+
         // AuditReader knows the name of the topic.
         ListAuditEventsRequest => [],
 

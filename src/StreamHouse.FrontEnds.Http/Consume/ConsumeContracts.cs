@@ -16,7 +16,7 @@ internal sealed record FetchAnswer(
     long LogStartOffset, string Consistency);
 
 /// <summary>A record in the response of a read.</summary>
-internal sealed record ConsumedRecord
+internal record ConsumedRecord
 {
     /// <summary>Partition. Only in event streams.</summary>
     public int? Partition { get; init; }

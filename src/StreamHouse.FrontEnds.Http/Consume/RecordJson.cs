@@ -19,6 +19,13 @@ internal static class RecordJson
     public static void Write(Utf8JsonWriter json, in Record record, FieldEncodings encodings, int? partition = null)
     {
         json.WriteStartObject();
+        WriteFields(json, record, encodings, partition);
+        json.WriteEndObject();
+    }
+
+    /// <summary>Writes a record into an object that the caller has begun.</summary>
+    public static void WriteFields(Utf8JsonWriter json, in Record record, FieldEncodings encodings, int? partition)
+    {
         if (partition is { } number)
         {
             json.WriteNumber("partition"u8, number);
@@ -37,7 +44,6 @@ internal static class RecordJson
         {
             WriteHeaders(json, record, encodings.Key);
         }
-        json.WriteEndObject();
     }
 
     private static void WriteHeaders(Utf8JsonWriter json, in Record record, FieldEncoding encoding)

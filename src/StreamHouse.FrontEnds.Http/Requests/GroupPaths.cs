@@ -25,9 +25,11 @@ internal static class GroupPaths
         {
             request.RouteValues[RouteValue] = id;
         }
-        else if (context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0].Split('/') is ["", _, _, { } raw, ..] sent
+        else if (context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0].Split('/') is ["", _, _, _, ..] sent
             && sent.Length == request.Path.Value!.Split('/').Length)
         {
+            // The path begins with /v1/groups/{group}, or with /v1/topics/{topic}/queues/{group}.
+            string raw = sent[request.Path.StartsWithSegments("/v1/topics") ? 5 : 3];
             // Kestrel decodes everything but %2F, so "a%2Fb" and "a%252Fb" would name the same group.
             request.RouteValues[RouteValue] = Uri.UnescapeDataString(raw);
         }

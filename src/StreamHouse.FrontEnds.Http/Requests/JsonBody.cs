@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using System.Text.RegularExpressions;
+using Microsoft.AspNetCore.Http.Features;
 using StreamHouse.Contracts;
 using StreamHouse.FrontEnds.Http.Problems;
 using StreamHouse.PlainText;
@@ -10,6 +11,13 @@ namespace StreamHouse.FrontEnds.Http.Requests;
 /// <summary>Reads JSON bodies of administrative requests.</summary>
 internal static partial class JsonBody
 {
+    /// <summary>Reads a body that may be missing. A browser must still name JSON, because any web page can send a bare POST.</summary>
+    public static Task<T> ReadOptionalAsync<T>(HttpContext context, JsonTypeInfo<T> type)
+        where T : class, new() =>
+        (context.Request.ContentLength == 0 || context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false })
+        && (context.Request.Headers.Origin.Count == 0 || context.Request.HasJsonContentType())
+            ? Task.FromResult(new T()) : ReadAsync(context, type);
+
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.InvalidRequest"/>: a field is invalid, unknown or missing.</exception>
     /// <exception cref="BadHttpRequestException">The body is not JSON (415) or too large (413).</exception>
     public static async Task<T> ReadAsync<T>(HttpContext context, JsonTypeInfo<T> type)

@@ -150,7 +150,8 @@ internal static class TopicEndpoints
         _ => throw Arguments.Invalid($"'durability' is '{text}'. It must be 'local', 'quorum' or 'object'."),
     };
 
-    private static string SettingText(string name, JsonElement value) => value.ValueKind switch
+    /// <summary>Reads the value of a setting from a body.</summary>
+    public static string SettingText(string name, JsonElement value) => value.ValueKind switch
     {
         JsonValueKind.String => TopicValues.ToStored(name, TextOf(name, value)),
         JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False => value.GetRawText(),

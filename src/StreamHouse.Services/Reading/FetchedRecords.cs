@@ -1,5 +1,6 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
 
 namespace StreamHouse.Services.Reading;
@@ -23,19 +24,25 @@ internal static class FetchedRecords
     public static long ReadInto(PartitionFetch fetch, long offset, RecordBatchReader reader, IRecordSink sink)
     {
         using var bytes = new FetchedBytes(fetch);
+        return ReadInto(bytes.Memory.Span, fetch.Partition, new AbortedFilter(fetch.Aborted), offset, reader, sink);
+    }
+
+    /// <summary>Does the same for batches that are in memory.</summary>
+    public static long ReadInto(
+        ReadOnlySpan<byte> bytes, TopicPartition partition, AbortedFilter filter, long offset, RecordBatchReader reader, IRecordSink sink)
+    {
         long next = offset;
-        var batches = new RecordBatchWalker(bytes.Memory.Span);
-        AbortedFilter filter = new(fetch.Aborted);
+        var batches = new RecordBatchWalker(bytes);
         while (batches.Read())
         {
             RecordBatchView batch = batches.Current;
-            if (!filter.Hides(batch) && !ReadBatch(batch, fetch.Partition.ToString(), reader, sink, ref next))
+            if (!filter.Hides(batch) && !ReadBatch(batch, partition.ToString(), reader, sink, ref next))
             {
                 return next;
             }
             next = Math.Max(next, batch.NextOffset);
         }
-        return batches.Error == RecordBatchError.None ? next : throw Damaged(fetch.Partition.ToString(), next, batches.Error);
+        return batches.Error == RecordBatchError.None ? next : throw Damaged(partition.ToString(), next, batches.Error);
     }
 
     private static bool ReadBatch(RecordBatchView batch, string partition, RecordBatchReader reader, IRecordSink sink, ref long next)

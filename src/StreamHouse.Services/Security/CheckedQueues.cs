@@ -1,4 +1,5 @@
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Queues;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Services.Security.Audit;
@@ -30,5 +31,99 @@ internal sealed class CheckedQueues(IBroker broker, Caller caller)
         caller.Demand(RightTo.DeleteQueue, group);
         caller.Demand(RightTo.DeleteQueueOfTopic, topic.Name);
         return caller.AuditAsync(caller.Describe(AuditAction.DeleteQueue, group, topic.Name), () => broker.Queues.DeleteAsync(group, topic.Id, ct));
+    }
+
+    /// <summary>Describes a queue that must exist.</summary>
+    public Task<QueueStatus> DescribeAsync(string group, TopicDescription topic, CancellationToken ct) =>
+        RequireAsync(RightTo.DescribeQueue, group, RightTo.DescribeQueueOfTopic, topic, ct);
+
+    /// <summary>The queue settings that are in force for a group. Empty if the caller may not see them.</summary>
+    public SortedDictionary<string, string> SettingsOf(string group)
+    {
+        IReadOnlyDictionary<string, string> values = broker.Cluster.Settings.Groups.Of(group);
+        IEnumerable<GroupSetting> shown = caller.May(RightTo.DescribeGroupSettings, group) ? GroupSetting.OfQueues.Values : [];
+        return new(shown.ToDictionary(s => s.Name, s => values.GetValueOrDefault(s.Name, s.Default)), StringComparer.Ordinal);
+    }
+
+    /// <summary>Resets an existing queue, or one partition, to a time in ms since 1970 or a <see cref="QueueStart"/>.</summary>
+    public async Task ResetToTimeAsync(string group, TopicDescription topic, int? partition, long start, CancellationToken ct)
+    {
+        IReadOnlyList<QueuePartitionStatus> chosen = await ChooseAsync(group, topic, partition, namesOffsets: false, ct);
+        IReadOnlyDictionary<int, long> starts = await broker.Queues.FindStartsAsync(group, topic.Id, start, ct);
+        await ResetAsync(group, topic, chosen.ToDictionary(p => p.Partition, p => starts[p.Partition]), ct);
+    }
+
+    /// <summary>Resets one partition of an existing queue to an offset.</summary>
+    public async Task ResetToOffsetAsync(string group, TopicDescription topic, int? partition, long offset, CancellationToken ct)
+    {
+        QueuePartitionStatus chosen = (await ChooseAsync(group, topic, partition, namesOffsets: true, ct))[0];
+        if (offset < 0 || offset > chosen.EndOffset)
+        {
+            throw new BrokerException(BrokerErrorCode.InvalidRequest, $"The offset is {offset}. It must be from 0 to {chosen.EndOffset}.");
+        }
+        await ResetAsync(group, topic, new Dictionary<int, long> { [chosen.Partition] = offset }, ct);
+    }
+
+    /// <summary>Makes dead records ready again, and returns their number. Null matches all partitions or offsets.</summary>
+    public async Task<long> RedriveAsync(string group, TopicDescription topic, int? partition, long? first, long? last, CancellationToken ct)
+    {
+        IReadOnlyList<QueuePartitionStatus> chosen = await ChooseAsync(group, topic, partition, (first ?? last) is not null, ct);
+        if (first < 0 || last < (first ?? 0))
+        {
+            throw new BrokerException(BrokerErrorCode.InvalidRequest, "The first offset must be 0 or more, and must not be above the last.");
+        }
+        string details = $"{topic.Name}{(partition is null ? "" : $"/{partition}")}{((first ?? last) is null ? "" : $": {first}..{last}")}";
+        return await caller.AuditAsync(caller.Describe(AuditAction.RedriveQueue, group, details), async () =>
+        {
+            long records = 0;
+            foreach (QueuePartitionStatus part in chosen.Where(p => p.Counts.Dead + p.Counts.Rejected > 0))
+            {
+                records += await broker.Queues.RedriveAsync(group, new(topic.Id, part.Partition), first ?? 0, last ?? long.MaxValue, ct);
+            }
+            return records;
+        });
+    }
+
+    /// <summary>Deletes a queue. A group's last queue takes the group and its queue settings along.</summary>
+    public async Task RemoveAsync(string group, TopicDescription topic, CancellationToken ct)
+    {
+        await RequireAsync(RightTo.DeleteQueue, group, RightTo.DeleteQueueOfTopic, topic, ct);
+        await DeleteAsync(group, topic, CancellationToken.None);
+        if ((await broker.Queues.ListAsync(group, null, CancellationToken.None)).Count > 0)
+        {
+            return;
+        }
+        try
+        {
+            await broker.Queues.DeleteAsync(group, null, CancellationToken.None);
+            await broker.Cluster.ChangeGroupSettingsAsync(
+                group, GroupSetting.OfQueues.Keys.ToDictionary(name => name, string? (_) => null), CancellationToken.None);
+        }
+        catch (BrokerException e) when (e.Code is BrokerErrorCode.GroupNotEmpty or BrokerErrorCode.GroupNotFound)
+        {
+            // A member has just joined, or another deletion was faster.
+        }
+    }
+
+    private async Task<QueueStatus> RequireAsync(Right onGroup, string group, Right onTopic, TopicDescription topic, CancellationToken ct)
+    {
+        caller.Demand(onGroup, group);
+        caller.Demand(onTopic, topic.Name);
+        return await broker.Queues.ListAsync(group, topic.Id, ct) is [var queue] ? queue : throw new BrokerException(
+            BrokerErrorCode.UnknownQueue, $"Group '{AuditEvent.Shorten(group, TopicName.LengthMax)}' has no queue of topic '{topic.Name}'.");
+    }
+
+    private async Task<IReadOnlyList<QueuePartitionStatus>> ChooseAsync(
+        string group, TopicDescription topic, int? partition, bool namesOffsets, CancellationToken ct)
+    {
+        IReadOnlyList<QueuePartitionStatus> all = (await RequireAsync(RightTo.UseQueue, group, RightTo.UseQueueOfTopic, topic, ct)).Partitions;
+        return partition switch
+        {
+            null when namesOffsets && all.Count > 1 =>
+                throw new BrokerException(BrokerErrorCode.InvalidRequest, "An offset belongs to one partition. Name the partition too."),
+            null => all,
+            >= 0 and int number when number < all.Count => [all[number]],
+            _ => throw new BrokerException(BrokerErrorCode.UnknownPartition, $"Topic '{topic.Name}' has the partitions 0 to {all.Count - 1}."),
+        };
     }
 }

@@ -42,6 +42,7 @@ public sealed class GrpcApiTests
             "", AdminService.Descriptor.FullName, ClusterService.Descriptor.FullName, ConsumerService.Descriptor.FullName,
             ReplicaService.Descriptor.FullName, RecoveryService.Descriptor.FullName, MirrorService.Descriptor.FullName,
             GroupService.Descriptor.FullName, SecurityService.Descriptor.FullName, ElasticityService.Descriptor.FullName,
+            QueueService.Descriptor.FullName,
         ];
         foreach (string service in services)
         {
@@ -84,7 +85,7 @@ public sealed class GrpcApiTests
                 "streamhouse.v1.AdminService", "streamhouse.v1.AuditService", "streamhouse.v1.ClusterService", "streamhouse.v1.InspectionService",
                 "streamhouse.v1.ConsumerService", "streamhouse.v1.GroupService", "streamhouse.v1.InsightService", "streamhouse.v1.ProducerService",
                 "streamhouse.v1.RecordService", "streamhouse.v1.RecoveryService", "streamhouse.v1.MirrorService", "streamhouse.v1.ElasticityService",
-                "streamhouse.v1.ReplicaService", "streamhouse.v1.SecurityService", "streamhouse.v1.TransactionService",
+                "streamhouse.v1.ReplicaService", "streamhouse.v1.SecurityService", "streamhouse.v1.TransactionService", "streamhouse.v1.QueueService",
             ], ignoreOrder: true);
         FileDescriptorProto.Parser.ParseFrom(file).Service.Single().Method.Select(m => m.Name).ShouldBe(["Produce", "ProduceStream", "InitProducer"]);
     }

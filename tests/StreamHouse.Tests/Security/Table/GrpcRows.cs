@@ -165,6 +165,15 @@ internal static class GrpcRows
         Row("Security/ListQuotas", new ListQuotasRequest(), OnCluster(DescribeConfigs)),
         Row("Security/ChangeQuotas", new ChangeQuotasRequest(), OnCluster(AlterConfigs)),
 
+        Row("Queue/CreateQueue", new CreateQueueRequest { Topic = Topic, Group = Group }, OnGroup(Read), OnTopic(Read)),
+        Row("Queue/DescribeQueue", new DescribeQueueRequest { Topic = Topic, Group = Group }, OnGroup(Describe), OnTopic(Describe)),
+        Row("Queue/Receive", new ReceiveRequest { Topic = Topic, Group = Group }, OnGroup(Read), OnTopic(Read)),
+        Row("Queue/Settle", new SettleRequest { Topic = Topic, Group = Group }, OnGroup(Read), OnTopic(Read)),
+        Row("Queue/RedriveQueue", new RedriveQueueRequest { Topic = Topic, Group = Group }, OnGroup(Read), OnTopic(Read)),
+        Row("Queue/ResetQueue", new ResetQueueRequest { Topic = Topic, Group = Group }, OnGroup(Read), OnTopic(Read)),
+        Row("Queue/DeleteQueue", new DeleteQueueRequest { Topic = Topic, Group = Group }, OnGroup(Delete), OnTopic(Read)),
+        Row("Queue/ListQueues", new ListQueuesRequest { Topic = Topic }, OnTopic(Describe)),
+
         Row("grpc.health.v1.Health/Check", new WhoAmIRequest()) with { IsPublic = true },
         Row("grpc.health.v1.Health/Watch", new WhoAmIRequest()) with { IsPublic = true },
         Row("grpc.reflection.v1.ServerReflection/ServerReflectionInfo", new WhoAmIRequest()),
