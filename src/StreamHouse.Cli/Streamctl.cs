@@ -11,6 +11,7 @@ using StreamHouse.Cli.NodeLogs;
 using StreamHouse.Cli.Nodes;
 using StreamHouse.Cli.Offsets;
 using StreamHouse.Cli.Producing;
+using StreamHouse.Cli.Queues;
 using StreamHouse.Cli.Recovery;
 using StreamHouse.Cli.SchemaImport;
 using StreamHouse.Cli.Schemas;
@@ -134,6 +135,7 @@ internal static class Streamctl
             OffsetsCommand.Build(globals, terminal),
             SchemaCommands.Build(globals, terminal, new ImportCommand(globals, terminal).Build()),
             GroupCommands.Build(globals, terminal),
+            new QueueCommands(globals, terminal).Build(),
             TransactionCommands.Build(globals, terminal),
             SegmentCommands.Build(globals, terminal),
             WalCommands.Build(terminal),

@@ -40,7 +40,10 @@ public sealed class ConsumedRecord<T>(T value)
     /// <summary>The headers in order.</summary>
     public IReadOnlyList<RecordHeader> Headers { get; init; } = [];
 
-    /// <summary>The number of a handler's attempt, from 1. It begins again when the partition moves or the program restarts.</summary>
+    /// <summary>
+    /// The number of a handler's attempt, from 1. For a consumer, it begins again when the partition moves or the program restarts. For a queue,
+    /// it is the server's count of deliveries.
+    /// </summary>
     public int Attempt { get; init; } = 1;
 
     /// <summary>Sets the key. It keeps the bytes only if the text cannot give them back.</summary>

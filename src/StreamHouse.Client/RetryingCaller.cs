@@ -69,6 +69,12 @@ internal sealed class RetryingCaller(IClientTransport transport, RetryOptions op
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new() => transport.CallAsync(method, request, timeout, ct);
 
+    /// <summary>Makes one attempt at a call that the server may hold for <paramref name="wait"/>.</summary>
+    public Task<TResponse> PollAsync<TRequest, TResponse>(Method<TRequest, TResponse> method, TRequest request, TimeSpan wait, CancellationToken ct)
+        where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : class, IMessage<TResponse>, new() =>
+        transport.CallAsync(method, request, timeout + wait, ct);
+
     /// <summary>Follows the events of the cluster. A stream has no timeout, so its retries never end.</summary>
     public IAsyncEnumerable<ClusterEvent> WatchClusterAsync(CancellationToken ct) =>
         new ClusterWatcher(transport, options, clock, random).WatchAsync(ct);

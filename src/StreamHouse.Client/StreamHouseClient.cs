@@ -63,6 +63,7 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
         Splits = new SplitAdmin(caller, Admin, clock);
         Schemas = new SchemaAdmin(caller);
         Partitions = new PartitionReader(caller);
+        Queues = new QueueClient(caller);
     }
 
     /// <summary>Manages topics, groups and offsets.</summary>
@@ -106,6 +107,11 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
 
     /// <summary>Reads a partition once, with a chosen consistency.</summary>
     public PartitionReader Partitions { get; }
+
+    /// <summary>Work queues: their administration, and single records with receipts.</summary>
+    public QueueClient Queues { get; }
+
+    internal TimeProvider Clock => _clock;
 
     internal ConsumerOptions ConsumerDefaults => _options.Consumer;
 

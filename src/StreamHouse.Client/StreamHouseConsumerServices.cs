@@ -31,21 +31,35 @@ public static class StreamHouseConsumerServices
         configure?.Invoke(options);
         options.Validate(topic);
         string name = $"{options.ClientName ?? "streamhouse"}:{group}:{topic}";
-        HandlerSet? known = services.Where(service => name.Equals(service.ServiceKey))
-            .Select(service => service.KeyedImplementationInstance).OfType<HandlerSet>().FirstOrDefault();
-        HandlerSet handlers = known ?? new(topic, group);
-        handlers.Add<T>(typeof(THandler), options);
+        WorkerOf(services, name, options.ClientName, new HandlerSet(topic, group), (p, client, handlers) => new HandlerService(p, client, handlers))
+            .Add<T>(typeof(THandler), options);
         services.TryAddTransient<THandler>();
-        if (known is not null)
-        {
-            return services;
-        }
-        services.AddKeyedSingleton(name, handlers);
-        services.AddKeyedSingleton(name, (provider, _) => new HandlerService(provider, ClientOf(provider, options.ClientName), handlers));
-        services.AddSingleton<IHostedService>(Find);
-        return services.Configure<HealthCheckServiceOptions>(health => health.Registrations.Add(new(name, Find, HealthStatus.Degraded, tags: null)));
+        return services;
+    }
 
-        HandlerService Find(IServiceProvider provider) => provider.GetRequiredKeyedService<HandlerService>(name);
+    /// <summary>
+    /// Runs a handler for each record of a work queue, while the host runs. The start creates the queue and its dead letters. A slow or failing
+    /// record holds up no other one, and comes again after a backoff. If several types share the topic, call this for each type with the same group.
+    /// </summary>
+    /// <typeparam name="T">The type of the values.</typeparam>
+    /// <typeparam name="THandler">The handler. Each delivery gets a new one, unless the collection has another registration of it.</typeparam>
+    /// <param name="services">A collection with <c>AddStreamHouse</c>.</param>
+    /// <param name="topic">The topic. It may be created later.</param>
+    /// <param name="group">The group. Its workers share the records. It must not be a consumer group.</param>
+    /// <param name="configure">Changes the defaults.</param>
+    public static IServiceCollection AddQueue<T, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
+        this IServiceCollection services, string topic, string group, Action<QueueHandlerOptions>? configure = null)
+        where THandler : class, IRecordHandler<T>
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(topic);
+        ArgumentException.ThrowIfNullOrWhiteSpace(group);
+        QueueHandlerOptions options = new();
+        configure?.Invoke(options);
+        string name = $"{options.ClientName ?? "streamhouse"}:queue:{group}:{topic}";
+        WorkerOf(services, name, options.ClientName, new QueuePlan(topic, group), (p, client, plan) => new QueueWorker(p, client, plan))
+            .Add<T>(typeof(THandler), options);
+        services.TryAddTransient<THandler>();
+        return services;
     }
 
     /// <summary>Registers consumers of a further group. A parameter gets one with <c>[FromKeyedServices("group")] IConsumer</c>.</summary>
@@ -63,6 +77,25 @@ public static class StreamHouseConsumerServices
             return client.CreateConsumer((configure?.Invoke(client.ConsumerDefaults) ?? client.ConsumerDefaults) with { Group = group });
         });
         return services.AddKeyedTransient<IConsumer>(group, static (provider, key) => provider.GetRequiredKeyedService<Consumer>(key));
+    }
+
+    // Returns the plan of the worker with this name. The first call registers the worker and its health check.
+    private static TPlan WorkerOf<TPlan, TWorker>(
+        IServiceCollection services, string name, string? client, TPlan plan, Func<IServiceProvider, StreamHouseClient, TPlan, TWorker> create)
+        where TPlan : class
+        where TWorker : class, IHostedService, IHealthCheck
+    {
+        if (services.Where(s => name.Equals(s.ServiceKey)).Select(s => s.KeyedImplementationInstance).OfType<TPlan>().FirstOrDefault() is { } known)
+        {
+            return known;
+        }
+        services.AddKeyedSingleton(name, plan);
+        services.AddKeyedSingleton(name, (provider, _) => create(provider, ClientOf(provider, client), plan));
+        services.AddSingleton<IHostedService>(Find);
+        services.Configure<HealthCheckServiceOptions>(health => health.Registrations.Add(new(name, Find, HealthStatus.Degraded, tags: null)));
+        return plan;
+
+        TWorker Find(IServiceProvider provider) => provider.GetRequiredKeyedService<TWorker>(name);
     }
 
     private static StreamHouseClient ClientOf(IServiceProvider provider, string? name) =>

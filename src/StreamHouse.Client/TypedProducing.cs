@@ -1,4 +1,6 @@
 using System.Buffers;
+using System.Globalization;
+using System.Runtime.CompilerServices;
 using StreamHouse.Client.Async;
 using StreamHouse.Client.Values;
 using StreamHouse.Records;
@@ -55,6 +57,29 @@ public static class TypedProducing
     /// <summary>Writes a record without a key, and completes when it is acknowledged.</summary>
     public static ValueTask<RecordMetadata> SendAsync<TValue>(this IProducer producer, string topic, TValue value, CancellationToken ct = default) =>
         producer.SendAsync<string?, TValue>(topic, null, value, [], ct: ct);
+
+    /// <summary>Writes a record that queues with <c>streamhouse.delay.max.ms</c> deliver at a time. Consumers see it at once.</summary>
+    [OverloadResolutionPriority(-1)]
+    public static ValueTask<RecordMetadata> SendAsync<TKey, TValue>(
+        this IProducer producer, string topic, TKey key, TValue value, DateTimeOffset deliverAt, ReadOnlySpan<RecordHeader> headers = default,
+        CancellationToken ct = default)
+    {
+        string due = Math.Max(0, deliverAt.ToUnixTimeMilliseconds()).ToString(CultureInfo.InvariantCulture);
+        return producer.SendAsync(topic, key, value, [.. headers, RecordHeader.FromText(QueueClient.DeliverAtHeader, due)], ct: ct);
+    }
+
+    /// <summary>Schedules a record whose key is a string or null.</summary>
+    [OverloadResolutionPriority(-1)]
+    public static ValueTask<RecordMetadata> SendAsync<TValue>(
+        this IProducer producer, string topic, string? key, TValue value, DateTimeOffset deliverAt, ReadOnlySpan<RecordHeader> headers = default,
+        CancellationToken ct = default) =>
+        producer.SendAsync<string?, TValue>(topic, key, value, deliverAt, headers, ct);
+
+    /// <summary>Schedules a record without a key. Name <paramref name="deliverAt"/> in the call. Otherwise the time counts as the value.</summary>
+    [OverloadResolutionPriority(-1)]
+    public static ValueTask<RecordMetadata> SendAsync<TValue>(
+        this IProducer producer, string topic, TValue value, DateTimeOffset deliverAt, CancellationToken ct = default) =>
+        producer.SendAsync<string?, TValue>(topic, null, value, deliverAt, [], ct);
 
     /// <summary>Writes a record, without waiting for its acknowledgement. See <see cref="IProducer.EnqueueAsync"/>.</summary>
     public static ValueTask EnqueueAsync<TKey, TValue>(

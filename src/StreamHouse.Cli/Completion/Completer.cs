@@ -135,6 +135,7 @@ internal sealed class Completer(RootCommand root, Terminal terminal)
         null => [],
         "TOPIC" or "TOPIC[:N,N]" => ToCandidates(await ServerNames.TopicsAsync(Connection, terminal, prefix, ct)),
         "GROUP" => ToCandidates(await ServerNames.GroupsAsync(Connection, terminal, prefix, ct)),
+        "QUEUE-GROUP" => ToCandidates(await ServerNames.QueueGroupsAsync(Connection, terminal, _arguments.FirstOrDefault(), prefix, ct)),
         "NODE" or "OLD" or "NEW" => ToCandidates(await ServerNames.NodesAsync(Connection, terminal, prefix, ct)),
         "MIRROR" => ToCandidates(await ServerNames.MirrorsAsync(Connection, terminal, prefix, ct)),
         "LINK" => ToCandidates(await ServerNames.LinksAsync(Connection, terminal, prefix, ct)),

@@ -100,6 +100,9 @@ internal sealed class JsonFormatter : RecordFormatter
 {
     private Utf8JsonWriter? _json;
 
+    /// <summary>The delivery of the next record, if it comes from a queue.</summary>
+    public Client.ReceivedRecord? Delivery { get; set; }
+
     public override void Write(IBufferWriter<byte> output, string topic, int partition, in Record record, in DecodedRecord decoded)
     {
         if (_json is null)
@@ -115,6 +118,11 @@ internal sealed class JsonFormatter : RecordFormatter
         _json.WriteString("topic"u8, topic);
         _json.WriteNumber("partition"u8, partition);
         _json.WriteNumber("offset"u8, record.Offset);
+        if (Delivery is { } delivery)
+        {
+            _json.WriteString("receipt"u8, delivery.Receipt);
+            _json.WriteNumber("deliveries"u8, delivery.Deliveries);
+        }
         _json.WriteNumber("timestampMs"u8, record.Timestamp);
         WriteBytes("key"u8, "keyBase64"u8, record.Key);
         WriteBytes("value"u8, "valueBase64"u8, record.Value);

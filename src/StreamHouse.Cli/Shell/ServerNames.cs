@@ -9,6 +9,12 @@ internal static class ServerNames
 {
     private const int NamesMax = 1000;
 
+    /// <summary>The groups that have a queue of a topic, or of any topic.</summary>
+    public static Task<List<string>> QueueGroupsAsync(
+        ParseResult parse, Terminal terminal, string? topic, string prefix, CancellationToken ct) => AskAsync(
+        parse, terminal, async (client, limit) => (await client.Queues.ListAsync(topic, ct: limit)).Select(queue => queue.Group).Distinct()
+            .Where(name => name.StartsWith(prefix, StringComparison.Ordinal) && name.All(IsSafeInShell)).Take(NamesMax).ToList(), ct);
+
     /// <summary>Returns topics whose names start with a text, at most 1,000.</summary>
     public static Task<List<string>> TopicsAsync(
         ParseResult parse, Terminal terminal, string prefix, CancellationToken ct) => AskAsync(parse, terminal, async (client, limit) =>

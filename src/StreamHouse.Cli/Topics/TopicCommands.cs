@@ -259,7 +259,8 @@ internal static class TopicCommands
         CustomParser = NumberText.ParseOptional<int>,
     };
 
-    private static Option<string[]> Config() => new("--config", "-c")
+    /// <summary>Creates the option for settings.</summary>
+    public static Option<string[]> Config() => new("--config", "-c")
     {
         Description = "A setting with Kafka's name, such as retention.ms=12h (repeatable)",
         HelpName = "NAME=VALUE",
@@ -276,7 +277,8 @@ internal static class TopicCommands
         },
     };
 
-    private static Dictionary<string, string> ToSettings(string[] texts)
+    /// <summary>Reads the values of <see cref="Config"/>.</summary>
+    public static Dictionary<string, string> ToSettings(string[] texts)
     {
         Dictionary<string, string> settings = new(StringComparer.Ordinal);
         foreach (string text in texts)

@@ -15,9 +15,11 @@ internal sealed class DeadLetters(StreamHouseClient client, string source, strin
     // The application's own producer may have a transactional id, or weaker acknowledgements.
     private readonly Producer _producer = client.CreateProducer(new ProducerOptions { Compression = CompressionCodec.Zstd });
 
-    public string Topic { get; } = name
-        ?? string.Concat(
-            $"{source}.{group}".Take(NameCharsMax - Suffix.Length).Select(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' ? c : '-')) + Suffix;
+    public string Topic { get; } = name ?? NameAfter($"{source}.{group}");
+
+    /// <summary>Makes the name of a topic for dead letters from any text.</summary>
+    public static string NameAfter(string owner) =>
+        string.Concat(owner.Take(NameCharsMax - Suffix.Length).Select(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' ? c : '-')) + Suffix;
 
     /// <summary>Completes when the copy is durable. It gets the present time, so that retention counts from the failure.</summary>
     public async Task WriteAsync(ConsumedRecord record, int attempts, string cause, CancellationToken ct)
@@ -35,7 +37,7 @@ internal sealed class DeadLetters(StreamHouseClient client, string source, strin
         }
         catch (StreamHouseException e) when (e.Code == StreamHouseErrorCode.UnknownTopic)
         {
-            await CreateTopicAsync(ct).OffContext();
+            await CreateTopicAsync(client, Topic, source, [], ct).OffContext();
             await _producer.SendAsync(Topic, record.Key, record.Value, headers, ct: ct).OffContext();
         }
     }
@@ -45,16 +47,17 @@ internal sealed class DeadLetters(StreamHouseClient client, string source, strin
     private static RecordHeader Header(string name, IConvertible value) =>
         new(name, Encoding.UTF8.GetBytes(value.ToString(CultureInfo.InvariantCulture)));
 
-    private async Task CreateTopicAsync(CancellationToken ct)
+    /// <summary>Creates a topic that is as durable as the source and keeps its records, unless it exists. It adds to the given settings.</summary>
+    public static async Task CreateTopicAsync(
+        StreamHouseClient client, string topic, string source, Dictionary<string, string> settings, CancellationToken ct)
     {
         TopicDetails like = await client.Admin.GetTopicAsync(source, ct).OffContext();
         long bytesMax = Math.Clamp(new TopicLimits(like.EffectiveConfig).BatchBytes, 1 << 20, 32 << 20) + HeadersBytesMax;
-        Dictionary<string, string> settings =
-            new() { ["retention.ms"] = "-1", ["max.message.bytes"] = bytesMax.ToString(CultureInfo.InvariantCulture) };
+        (settings["retention.ms"], settings["max.message.bytes"]) = ("-1", bytesMax.ToString(CultureInfo.InvariantCulture));
         try
         {
             await client.Admin.CreateTopicAsync(
-                new NewTopic(Topic) { Partitions = 1, Durability = like.Topic.Durability, ReplicationFactor = like.Topic.ReplicationFactor, Config = settings },
+                new NewTopic(topic) { Partitions = 1, Durability = like.Topic.Durability, ReplicationFactor = like.Topic.ReplicationFactor, Config = settings },
                 ct).OffContext();
         }
         catch (StreamHouseException e) when (e.Code == StreamHouseErrorCode.TopicAlreadyExists)

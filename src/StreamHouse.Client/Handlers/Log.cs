@@ -24,4 +24,14 @@ internal static partial class Log
         6, LogLevel.Warning,
         "{Group} reads the type {Stored} of {Topic} as {Class}, because the members fit. Put [RecordType] on the class to say which types it reads")]
     public static partial void TypeAssumed(ILogger logger, string group, string stored, string topic, string @class);
+
+    [LoggerMessage(7, LogLevel.Warning, "Delivery {Delivery} to {Group} failed at offset {Offset} of {Partition}. It is {Outcome}: {Cause}")]
+    public static partial void DeliveryFailed(
+        ILogger logger, int delivery, string group, long offset, TopicPartition partition, string outcome, string cause, Exception exception);
+
+    [LoggerMessage(8, LogLevel.Warning, "{Group} has lost offset {Offset} of {Partition}, so it may be delivered again: {Cause}")]
+    public static partial void LockLost(ILogger logger, string group, long offset, TopicPartition partition, string cause);
+
+    [LoggerMessage(9, LogLevel.Warning, "The queue of {Group} for {Topic} needs attention: {Warning}")]
+    public static partial void QueueWarning(ILogger logger, string group, string topic, string warning);
 }

@@ -31,16 +31,19 @@ internal sealed class RecordRun : IDisposable
     public ref readonly Entry this[int index] => ref _entries[index];
 
     /// <returns>The bytes that the record adds.</returns>
-    public long Add(in Record record)
+    public long Add(in Record record) =>
+        Add(record.Offset, record.Timestamp, record.Key, record.Value, record.HeaderCount == 0 ? null : HeaderList.Of(record));
+
+    /// <returns>The bytes that the record adds.</returns>
+    public long Add(long offset, long timestampMs, OptionalBytes keyOrNull, OptionalBytes valueOrNull, IReadOnlyList<RecordHeader>? headers)
     {
-        ReadOnlySpan<byte> key = record.Key.Span, value = record.Value.Span;
+        ReadOnlySpan<byte> key = keyOrNull.Span, value = valueOrNull.Span;
         Reserve(ref _bytes, _length, key.Length + value.Length);
         Reserve(ref _entries, Count, 1);
         key.CopyTo(_bytes.AsSpan(_length));
         value.CopyTo(_bytes.AsSpan(_length + key.Length));
-        HeaderList? headers = record.HeaderCount == 0 ? null : HeaderList.Of(record);
-        _next = Count == 0 ? record.Offset : _next;
-        _entries[Count++] = new Entry(record.Offset, record.Timestamp, _length, record.Key.LengthOrMinusOne, record.Value.LengthOrMinusOne, headers);
+        _next = Count == 0 ? offset : _next;
+        _entries[Count++] = new Entry(offset, timestampMs, _length, keyOrNull.LengthOrMinusOne, valueOrNull.LengthOrMinusOne, headers);
         _length += key.Length + value.Length;
         long added = EntryBytes + key.Length + value.Length;
         for (int i = 0; i < headers?.Count; i++)

@@ -26,7 +26,7 @@ public sealed class ConsoleSite : IAsyncDisposable
     [
         "/topics", "/groups", "/cluster", "/nodes", "/replicas", "/latency", "/audit", LoginEndpoints.LoginPath, LoginEndpoints.LogoutPath,
         Gate.Circuits, Assets.Root,
-        "/transactions", "/users", "/acls", "/quotas", "/settings", "/mirrors", "/load", "/registry", "/recovery",
+        "/transactions", "/users", "/acls", "/quotas", "/settings", "/mirrors", "/load", "/registry", "/recovery", "/queues",
     ];
 
     private readonly ServiceProvider _services;

@@ -8,6 +8,9 @@ namespace StreamHouse.Tests.Client;
 /// <summary>Runs a test's code in the middle of the client's work, where another thread could run.</summary>
 internal sealed class InterruptedTransport(IClientTransport inner) : IClientTransport
 {
+    /// <summary>Sees each request after its response has arrived. It can lose that response by throwing.</summary>
+    public Action<object>? AfterEachCall { get; set; }
+
     /// <summary>Runs once, when the server has answered the next look-up of a topic. The client gets that answer when the task completes.</summary>
     public Func<Task>? AfterNextLookUp { get; set; }
 
@@ -31,6 +34,7 @@ internal sealed class InterruptedTransport(IClientTransport inner) : IClientTran
             await delay();
         }
         TResponse response = await inner.CallAsync(method, request, timeout, ct);
+        AfterEachCall?.Invoke(request);
         if (request is GetTopicRequest && AfterNextLookUp is { } interruption)
         {
             AfterNextLookUp = null;

@@ -63,6 +63,25 @@ public abstract class HandlerRig : IAsyncLifetime
             options.Consumer = new() { Membership = new() { HeartbeatInterval = TimeSpan.FromMilliseconds(50) } };
             configure?.Invoke(options);
         });
+        return await RunAsync(builder);
+    }
+
+    protected Task<IHost> StartQueueAsync(
+        Func<ConsumedRecord<Order>, CancellationToken, Task>? handle = null, Action<QueueHandlerOptions>? configure = null,
+        StreamHouseClient? client = null)
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddScoped(_ => new Handler(this, handle)).AddHealthChecks();
+        builder.Services.AddSingleton(client ?? Client).AddQueue<Order, Handler>("orders", group: "billing", options =>
+        {
+            (options.StopTimeout, options.LockDuration) = (Eventually.Limit, TimeSpan.FromHours(1));
+            configure?.Invoke(options);
+        });
+        return RunAsync(builder);
+    }
+
+    private async Task<IHost> RunAsync(HostApplicationBuilder builder)
+    {
         IHost host = builder.Build();
         await host.StartAsync(Ct);
         _hosts.Add(host);

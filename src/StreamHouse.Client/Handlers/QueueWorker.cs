@@ -1,0 +1,161 @@
+using Google.Protobuf.Collections;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using StreamHouse.Client.Administration;
+using StreamHouse.Client.Async;
+using StreamHouse.Client.Retries;
+using StreamHouse.PlainText;
+using StreamHouse.Rpc.V1;
+
+namespace StreamHouse.Client.Handlers;
+
+/// <summary>
+/// Feeds a queue's handlers while the host runs. One call at a time carries all pending settlements, and takes records for all free slots. A long
+/// poll carries no settlements, because their results would wait with it. During a long poll, they travel alone.
+/// </summary>
+internal sealed class QueueWorker : BackgroundService, IHealthCheck
+{
+    private static readonly TimeSpan PollTime = TimeSpan.FromSeconds(20), CancelTimeMax = TimeSpan.FromSeconds(5);
+
+    private readonly StreamHouseClient _client;
+    private readonly QueuePlan _plan;
+    private readonly string _topic, _group;
+    private readonly TimeProvider _clock;
+    private readonly ILogger _log;
+    private readonly QueueSlots _slots;
+    private readonly QueueDeliveries _deliveries;
+    private readonly Backoff _backoff;
+    private volatile string? _failure;
+
+    public QueueWorker(IServiceProvider services, StreamHouseClient client, QueuePlan plan)
+    {
+        (_client, _plan, _topic, _group, _clock) = (client, plan, plan.Handlers.Topic, plan.Handlers.Group, client.Clock);
+        _log = services.GetService<ILoggerFactory>()?.CreateLogger("StreamHouse.Client.Handlers") ?? NullLogger.Instance;
+        _slots = new QueueSlots(plan.Handlers.Shared.Parallelism);
+        _deliveries = new QueueDeliveries(plan.Handlers, new HandlerCalls(plan.Handlers, client, services, _log), _slots, _clock, _log);
+        _backoff = new Backoff(client.ConsumerDefaults.Retry, Random.Shared);
+    }
+
+    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
+        Task.FromResult((_failure ?? _deliveries.Obstacle) is { } cause ? HealthCheckResult.Degraded(cause) : HealthCheckResult.Healthy());
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        // Only the start creates the queue. Otherwise a running worker would repeat the whole topic after a deletion.
+        while (!stoppingToken.IsCancellationRequested && !await TryAsync(CreateAsync(stoppingToken), []).OffContext())
+        {
+            await Task.Delay(_backoff.Next(), _clock, stoppingToken).EndOffContext();
+        }
+        using CancellationTokenSource cancelled = new(), abandoned = new();
+        Task loop = LoopAsync(stoppingToken, cancelled.Token, abandoned.Token);
+        await loop.WaitAsync(stoppingToken).EndOffContext();
+        await loop.WaitAsync(_plan.Handlers.Shared.StopTimeout, _clock, CancellationToken.None).EndOffContext();
+        await Task.WhenAll(cancelled.CancelAsync(), loop).WaitAsync(CancelTimeMax, _clock, CancellationToken.None).EndOffContext();
+        await abandoned.CancelAsync().OffContext();
+        await loop.OffContext();
+    }
+
+    private static void Complete(List<PendingSettlement> sent, RepeatedField<SettlementResult> results)
+    {
+        for (int i = 0; i < sent.Count; i++)
+        {
+            sent[i].SetResult(QueueConversions.Of(results[i]));
+        }
+    }
+
+    private async Task CreateAsync(CancellationToken ct)
+    {
+        foreach (string warning in await _plan.CreateAsync(_client, ct).OffContext())
+        {
+            Log.QueueWarning(_log, _group, _topic, ForeignText.Printable(warning));
+        }
+    }
+
+    private async Task LoopAsync(CancellationToken stopping, CancellationToken cancelled, CancellationToken abandoned)
+    {
+        for (Task poll = Task.CompletedTask; !abandoned.IsCancellationRequested;)
+        {
+            // A poll fills slots until it ends, so its state is read before theirs.
+            (bool isPolling, bool isStopping) = (!poll.IsCompleted, stopping.IsCancellationRequested);
+            await (isPolling ? Task.CompletedTask : poll).OffContext();
+            (List<PendingSettlement> pending, int free, Task changed) = _slots.Drain();
+            bool takes = free > 0 && !isPolling && !isStopping;
+            if (pending.Count > 0)
+            {
+                // A receive can wait for the fetch quota or for memory. A renewal must not.
+                takes &= _failure is null && !pending.Exists(static p => p.Message.Action == ReceiptAction.Renew);
+                Task call = takes ? ReceiveAsync(pending, free, TimeSpan.Zero, cancelled, abandoned) : SettleAsync(pending, abandoned);
+                await TryAsync(call, pending).OffContext();
+            }
+            else if (takes)
+            {
+                poll = PollAsync(free, cancelled, stopping);
+            }
+            else if (isStopping && !isPolling && _slots.IsIdle)
+            {
+                return;
+            }
+            else
+            {
+                await (isPolling ? Task.WhenAny(changed, poll) : changed).WaitAsync(abandoned).EndOffContext();
+            }
+        }
+    }
+
+    private async Task PollAsync(int free, CancellationToken cancelled, CancellationToken stopping)
+    {
+        // After a failure it does not wait, so that the health check recovers at once.
+        if (!await TryAsync(ReceiveAsync([], free, _failure is null ? PollTime : TimeSpan.Zero, cancelled, stopping), []).OffContext())
+        {
+            await Task.Delay(_backoff.Next(), _clock, stopping).EndOffContext();
+        }
+    }
+
+    private async Task ReceiveAsync(List<PendingSettlement> pending, int free, TimeSpan wait, CancellationToken cancelled, CancellationToken ct)
+    {
+        ReceiveRequest request = new() { Topic = _topic, Group = _group, MaxRecords = free, Settlements = { pending.ConvertAll(p => p.Message) } };
+        long askedAt = _clock.GetTimestamp();
+        ReceiveResponse response = await _client.Queues.ExchangeAsync(request, wait, _plan.LockDuration, ct).OffContext();
+        // The clock of a test server can run ahead of this one.
+        long lockedAt = Math.Min(_clock.GetTimestamp(), askedAt + (long)(response.WaitedMs / 1000.0 * _clock.TimestampFrequency));
+        _failure = null;
+        _backoff.Reset();
+        Complete(pending, response.Results);
+        foreach (ReceiveResponse.Types.Entry entry in response.Records)
+        {
+            _ = _deliveries.RunAsync(QueueConversions.Of(_topic, entry), lockedAt, response.Renews, cancelled);
+        }
+    }
+
+    private async Task SettleAsync(List<PendingSettlement> pending, CancellationToken ct)
+    {
+        SettleRequest request = new() { Topic = _topic, Group = _group, Settlements = { pending.ConvertAll(p => p.Message) } };
+        Complete(pending, (await _client.Queues.Caller.CallOnceAsync(QueueService.Settle, request, ct).OffContext()).Results);
+    }
+
+    private async Task<bool> TryAsync(Task call, List<PendingSettlement> carried)
+    {
+        try
+        {
+            await call.OffContext();
+            return true;
+        }
+        catch (StreamHouseException e)
+        {
+            string cause = ForeignText.Printable(e.Message);
+            if (Interlocked.Exchange(ref _failure, cause) != cause)
+            {
+                Log.CannotRead(_log, _group, _topic, cause);
+            }
+            carried.ForEach(settlement => settlement.SetResult(e));
+        }
+        catch (OperationCanceledException)
+        {
+            // The host stops. The locks of unsettled records run out.
+        }
+        return false;
+    }
+}

@@ -1,0 +1,239 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging.Abstractions;
+using StreamHouse.Client;
+using StreamHouse.Client.Transport;
+using StreamHouse.Rpc.V1;
+using StreamHouse.Testing;
+using StreamHouse.Tests.Client;
+
+namespace StreamHouse.Tests.Handlers;
+
+public sealed class QueueWorkerTests : HandlerRig
+{
+    private readonly TaskCompletionSource _gate = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ConcurrentQueue<CancellationToken> _begun = new();
+    private readonly TestClock _clock = new();
+
+    [Fact]
+    public async Task Two_workers_handle_each_record_once_and_each_key_in_order()
+    {
+        await SendAsync(200, keys: 10);
+        await StartQueueAsync(configure: o => o.OrderByKey = true);
+        await StartQueueAsync(configure: o => o.OrderByKey = true);
+
+        await CountsAsync(c => c.Lag == 0);
+        Done.Select(r => r.Value.Id).Order().ShouldBe(Enumerable.Range(0, 200));
+        Done.GroupBy(r => r.Key, r => r.Value.Id).ShouldAllBe(ids => ids.SequenceEqual(ids.Order()));
+        Disposed.Count.ShouldBe(200);
+    }
+
+    [Fact]
+    public async Task Worker_fills_only_its_slots_and_a_stop_finishes_them()
+    {
+        await SendAsync(10, keys: 10);
+        IHost host = await StartQueueAsync(BlockAsync, o => o.Parallelism = 3);
+        await Eventually.TrueAsync(() => _begun.Count == 3);
+
+        Task stopped = host.Services.GetServices<IHostedService>().OfType<BackgroundService>().Single().StopAsync(Ct);
+        _gate.SetResult();
+        await stopped;
+
+        (await CountsAsync(_ => true)).ShouldBe(new(Ready: 7, 0, 0, 0, 0, 0));
+    }
+
+    [Fact]
+    public async Task Stop_releases_the_record_of_a_handler_that_takes_too_long()
+    {
+        await SendAsync(1, keys: 1);
+        IHost host = await StartQueueAsync(BlockAsync, o => (o.StopTimeout, o.Backoff) = (TimeSpan.Zero, TimeSpan.FromHours(1)));
+        await Eventually.TrueAsync(() => !_begun.IsEmpty);
+
+        await host.StopAsync(Ct);
+
+        (await CountsAsync(c => c.Held == 0)).Waiting.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task Failing_record_waits_for_its_backoff_becomes_a_letter_and_returns_after_a_redrive()
+    {
+        ConcurrentQueue<int> deliveries = new();
+        await SendAsync(1, keys: 1);
+        await StartQueueAsync(
+            (record, _) =>
+            {
+                deliveries.Enqueue(record.Attempt);
+                return deliveries.Count < 3 ? throw new InvalidOperationException("no") : Task.CompletedTask;
+            },
+            o => (o.DeliveriesMax, o.Backoff) = (2, TimeSpan.FromMinutes(10)));
+        await CountsAsync(c => c.Waiting == 1);
+
+        Server.Clock.Advance(TimeSpan.FromMinutes(10));
+        await CountsAsync(c => c.Dead == 1);
+        (await Server.NextAsync<Order>("billing.dead-letters", Eventually.Limit, Ct)).Value.ShouldBe(new Order(0));
+        (await Client.Queues.RedriveAsync("orders", "billing", ct: Ct)).ShouldBe(1);
+
+        await CountsAsync(c => c.Lag == 0);
+        deliveries.ShouldBe([1, 2, 1]);
+    }
+
+    [Fact]
+    public async Task Unreadable_record_and_final_exception_are_dead_at_once()
+    {
+        await Producer.SendAsync("orders", "k", "no JSON");
+        await SendAsync(1, keys: 1);
+
+        await StartQueueAsync((_, _) => throw new FormatException(), o => (o.IsRetriable, o.Backoff) = (_ => false, TimeSpan.FromHours(1)));
+
+        (await CountsAsync(c => c.Lag == 0)).Dead.ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task Clock_of_the_test_server_moves_schedules()
+    {
+        DateTimeOffset now = Server.Clock.GetUtcNow();
+        await Producer.SendAsync("orders", "k", new Order(1), deliverAt: now.AddDays(1));
+        await Producer.SendAsync("orders", 7, new Order(2), now.AddDays(3), ct: Ct);
+        await Producer.SendAsync("orders", new Order(3), deliverAt: now.AddDays(3));
+        await StartQueueAsync();
+        await CountsAsync(c => c.Waiting == 3);
+        Done.ShouldBeEmpty();
+
+        Server.Clock.Advance(TimeSpan.FromDays(2));
+
+        await CountsAsync(c => c.Lag == 2);
+        Done.Single().Value.Id.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task Time_without_a_name_is_still_a_value()
+    {
+        await Producer.SendAsync("orders", "k", DateTimeOffset.UnixEpoch);
+
+        (await Server.NextAsync<DateTimeOffset>("orders", Eventually.Limit, Ct)).Key.ShouldBe("k");
+    }
+
+    [Fact]
+    public async Task Defaults_keep_an_operators_values_and_options_replace_them()
+    {
+        const string Backoff = "streamhouse.retry.backoff.ms", Limit = "share.delivery.count.limit", Letters = "errors.deadletterqueue.topic.name";
+        await Client.Queues.CreateAsync("orders", "billing", new Dictionary<string, string> { [Backoff] = "0", [Limit] = "9", [Letters] = "" }, Ct);
+        await SendAsync(1, keys: 1);
+
+        await StartQueueAsync(configure: o => o.DeliveriesMax = 3);
+
+        await CountsAsync(c => c.Lag == 0);
+        IReadOnlyDictionary<string, string> settings = (await Client.Queues.DescribeAsync("orders", "billing", Ct)).Settings;
+        (settings[Backoff], settings[Limit], settings[Letters], settings["streamhouse.delay.max.ms"]).ShouldBe(("0", "3", "", "2592000000"));
+        await Should.ThrowAsync<ArgumentOutOfRangeException>(() => StartQueueAsync(configure: o => o.DeliveriesMax = 1));
+    }
+
+    [Fact]
+    public async Task Worker_survives_a_restart_and_does_not_recreate_a_deleted_queue()
+    {
+        await SendAsync(1, keys: 1);
+        IHost host = await StartQueueAsync(BlockAsync);
+        await Eventually.TrueAsync(() => !_begun.IsEmpty);
+
+        await Server.StopAsync(Ct);
+        _gate.SetResult();
+        await DegradedAsync(host);
+        await Server.RestartAsync(Ct);
+        await SendAsync(1, keys: 1, first: 1);
+        await CountsAsync(c => c.Lag == 0);
+        await Client.Queues.DeleteAsync("orders", "billing", Ct);
+
+        await Eventually.TrueAsync(async () => (await DegradedAsync(host)).Contains("no queue", StringComparison.Ordinal));
+        (await Client.Queues.ListAsync(ct: Ct)).ShouldBeEmpty();
+        Done.Select(r => (r.Value.Id, r.Attempt)).ShouldBe([(0, 1), (1, 1)]);
+    }
+
+    [Fact]
+    public async Task Outage_of_the_registry_renews_the_lock_and_uses_up_no_delivery()
+    {
+        int renewals = 0;
+        await SendAsync(1, keys: 1);
+        await using GrpcTransport transport = Connect();
+        await using StreamHouseClient client = Watched(transport, new AwaySerializer(_gate.Task), request =>
+        {
+            // Three steps pass the end of the first lock.
+            if (IsFirstTake(request) || (request is SettleRequest && Interlocked.Increment(ref renewals) < 3))
+            {
+                _clock.Advance(TimeSpan.FromMinutes(25));
+                Server.Clock.Advance(TimeSpan.FromMinutes(25));
+            }
+        });
+        IHost host = await StartQueueAsync(client: client);
+
+        await Eventually.TrueAsync(() => Volatile.Read(ref renewals) == 3);
+        (await DegradedAsync(host)).ShouldContain("The registry is away");
+        _gate.SetResult();
+        _clock.Advance(TimeSpan.FromMinutes(1));
+
+        await CountsAsync(c => c.Lag == 0);
+        Done.Single().Attempt.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task Token_ends_before_a_lock_whose_renewal_is_unconfirmed()
+    {
+        await SendAsync(1, keys: 1);
+        await using GrpcTransport transport = Connect();
+        await using StreamHouseClient client = Watched(transport, null, request =>
+        {
+            _clock.Advance(TimeSpan.FromMinutes(IsFirstTake(request) ? 25 : 0));
+            if (request is SettleRequest { Settlements: [{ Action: ReceiptAction.Renew }] })
+            {
+                _clock.Advance(TimeSpan.FromMinutes(30));
+                throw new StreamHouseException(StreamHouseErrorCode.Unavailable, "lost", isRetriable: true);
+            }
+        });
+
+        await StartQueueAsync(BlockAsync, o => o.Backoff = TimeSpan.FromHours(1), client);
+
+        await CountsAsync(c => c.Waiting == 1);
+        _begun.Single().IsCancellationRequested.ShouldBeTrue();
+    }
+
+    [Fact]
+    public async Task Acknowledgements_travel_with_the_next_receive()
+    {
+        ConcurrentQueue<object> calls = new();
+        await SendAsync(20, keys: 1);
+        await using GrpcTransport transport = Connect();
+        await using StreamHouseClient client = Watched(transport, null, calls.Enqueue);
+
+        await StartQueueAsync(configure: o => o.Parallelism = 1, client: client);
+
+        await CountsAsync(c => c.Lag == 0);
+        calls.OfType<ReceiveRequest>().ShouldContain(request => request.Settlements.Count == 1);
+    }
+
+    private bool IsFirstTake(object request) =>
+        request is ReceiveRequest && _clock.GetUtcNow() - DateTimeOffset.UtcNow < TimeSpan.FromMinutes(1);
+
+    private GrpcTransport Connect() => new(Server.GrpcAddress, PatientClient.Options(Server.GrpcAddress), TimeProvider.System, NullLogger.Instance);
+
+    private StreamHouseClient Watched(GrpcTransport transport, IRecordSerializer? serializer, Action<object> afterCall) => new(
+        PatientClient.Options(Server.GrpcAddress) with { Serializer = serializer }, new InterruptedTransport(transport) { AfterEachCall = afterCall },
+        _clock, new Random(1), NullLoggerFactory.Instance);
+
+    private Task BlockAsync(ConsumedRecord<Order> record, CancellationToken ct)
+    {
+        _begun.Enqueue(ct);
+        return _gate.Task.WaitAsync(ct);
+    }
+
+    private async Task<QueueRecordCounts> CountsAsync(Func<QueueRecordCounts, bool> holds) =>
+        (await Eventually.ValueAsync(async () => (await Client.Queues.ListAsync()).SingleOrDefault()?.Counts, c => c is not null && holds(c)))!;
+
+    private sealed class AwaySerializer(Task back) : IAsyncRecordSerializer
+    {
+        public ValueTask<byte[]> SerializeAsync<T>(T value, RecordPart part, CancellationToken ct = default) => throw new NotSupportedException();
+
+        public ValueTask<T> DeserializeAsync<T>(ReadOnlyMemory<byte> bytes, RecordPart part, CancellationToken ct = default) => back.IsCompleted
+            ? new(JsonRecordSerializer.Default.Deserialize<T>(bytes.Span))
+            : throw new StreamHouseException(StreamHouseErrorCode.Unavailable, "The registry is away.", isRetriable: true);
+    }
+}
