@@ -29,6 +29,7 @@ internal sealed class QueueWorker : BackgroundService, IHealthCheck
     private readonly QueueDeliveries _deliveries;
     private readonly Backoff _backoff;
     private volatile string? _failure;
+    private volatile bool _hasBacklog = true;
 
     public QueueWorker(IServiceProvider services, StreamHouseClient client, QueuePlan plan)
     {
@@ -107,8 +108,11 @@ internal sealed class QueueWorker : BackgroundService, IHealthCheck
 
     private async Task PollAsync(int free, CancellationToken cancelled, CancellationToken stopping)
     {
-        // After a failure it does not wait, so that the health check recovers at once.
-        if (!await TryAsync(ReceiveAsync([], free, _failure is null ? PollTime : TimeSpan.Zero, cancelled, stopping), []).OffContext())
+        // After a failure it does not wait, so that the health check recovers at once. A stop does not cancel a call that is likely to bring
+        // records, because they would lose a delivery.
+        (TimeSpan wait, CancellationToken ct) =
+            _failure is not null ? (TimeSpan.Zero, stopping) : _hasBacklog ? (TimeSpan.Zero, cancelled) : (PollTime, stopping);
+        if (!await TryAsync(ReceiveAsync([], free, wait, cancelled, ct), []).OffContext())
         {
             await Task.Delay(_backoff.Next(), _clock, stopping).EndOffContext();
         }
@@ -121,7 +125,7 @@ internal sealed class QueueWorker : BackgroundService, IHealthCheck
         ReceiveResponse response = await _client.Queues.ExchangeAsync(request, wait, _plan.LockDuration, ct).OffContext();
         // The clock of a test server can run ahead of this one.
         long lockedAt = Math.Min(_clock.GetTimestamp(), askedAt + (long)(response.WaitedMs / 1000.0 * _clock.TimestampFrequency));
-        _failure = null;
+        (_failure, _hasBacklog) = (null, response.Records.Count == free);
         _backoff.Reset();
         Complete(pending, response.Results);
         foreach (ReceiveResponse.Types.Entry entry in response.Records)

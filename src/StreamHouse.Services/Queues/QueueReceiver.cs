@@ -51,8 +51,9 @@ internal sealed class QueueReceiver(IBroker broker, Caller caller, string group,
         {
             // The caller may have lost its rights during the wait.
             Demand();
-            if (ct.IsCancellationRequested && result.Partitions.Count == 0)
+            if (ct.IsCancellationRequested)
             {
+                // A client that has left reads no error, but its records must return.
                 throw new BrokerException(BrokerErrorCode.ShuttingDown, "The server is shutting down. Retry after its restart.");
             }
             Deliver(result, sink);

@@ -21,6 +21,7 @@ internal static class GuidePage
         ["docs/use/kafka.md"] =
             ["customer-7: first order", "customer-8: another", "b'customer-", "fourth order", "b'fifth order'", "topic \"orders\""],
         ["docs/operate/security.md"] = ["sent by alice", "\"name\":\"shop.orders\"", "add_acl"],
+        ["docs/use/queues.md"] = ["\"deliveries\": 1", "\"ok\": true", "__dlq.errors.group=mailer"],
         ["docs/use/streamctl.md"] = ["hello", "billing", "intact"],
         ["docs/operate/tls.md"] = ["sent with TLS", "streamhouse_certificate_expiry_timestamp_seconds{listener=\"grpc\"}"],
         ["docs/operate/tracing.md"] = ["by HTTP: traceparent=00-"],

@@ -15,6 +15,7 @@ public sealed class QueueWorkerTests : HandlerRig
     private readonly TaskCompletionSource _gate = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentQueue<CancellationToken> _begun = new();
     private readonly TestClock _clock = new();
+    private int _takes;
 
     [Fact]
     public async Task Two_workers_handle_each_record_once_and_each_key_in_order()
@@ -210,8 +211,7 @@ public sealed class QueueWorkerTests : HandlerRig
         calls.OfType<ReceiveRequest>().ShouldContain(request => request.Settlements.Count == 1);
     }
 
-    private bool IsFirstTake(object request) =>
-        request is ReceiveRequest && _clock.GetUtcNow() - DateTimeOffset.UtcNow < TimeSpan.FromMinutes(1);
+    private bool IsFirstTake(object request) => request is ReceiveRequest && Interlocked.Increment(ref _takes) == 1;
 
     private GrpcTransport Connect() => new(Server.GrpcAddress, PatientClient.Options(Server.GrpcAddress), TimeProvider.System, NullLogger.Instance);
 
