@@ -56,9 +56,14 @@ internal sealed class DeadLetters(StreamHouseClient client, string source, strin
         (settings["retention.ms"], settings["max.message.bytes"]) = ("-1", bytesMax.ToString(CultureInfo.InvariantCulture));
         try
         {
-            await client.Admin.CreateTopicAsync(
-                new NewTopic(topic) { Partitions = 1, Durability = like.Topic.Durability, ReplicationFactor = like.Topic.ReplicationFactor, Config = settings },
-                ct).OffContext();
+            NewTopic letters = new(topic)
+            {
+                Partitions = 1,
+                Durability = like.Topic.Durability,
+                ReplicationFactor = like.Topic.ReplicationFactor,
+                Config = settings,
+            };
+            await client.Admin.CreateTopicAsync(letters, ct).OffContext();
         }
         catch (StreamHouseException e) when (e.Code == StreamHouseErrorCode.TopicAlreadyExists)
         {

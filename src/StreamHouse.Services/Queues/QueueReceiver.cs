@@ -23,6 +23,9 @@ internal sealed class QueueReceiver(IBroker broker, Caller caller, string group,
 {
     private const int StoredBytesMax = 1 << 20, ResponseBytesMax = 16 << 20;
 
+    // A header of two bytes becomes an object of about this size.
+    private const int HeaderBytes = 64;
+
     public async Task<ReceiptFailure?[]> SettleAsync(IReadOnlyList<ReceiptRequest> requests, CancellationToken ct)
     {
         Demand();
@@ -113,15 +116,18 @@ internal sealed class QueueReceiver(IBroker broker, Caller caller, string group,
     {
         private TakenRecords _taken = null!;
         private int _range;
+        private long _headers;
 
         public long Bytes { get; private set; }
 
         /// <summary>The offset after the last written record of each partition.</summary>
         public Dictionary<int, long> Ends { get; } = [];
 
+        private bool HasRoom => Bytes + (_headers * HeaderBytes) < ResponseBytesMax;
+
         public void Read(TakenRecords taken, RecordBatchReader reader)
         {
-            if (taken.Ranges.Count > 0 && Bytes < ResponseBytesMax)
+            if (taken.Ranges.Count > 0 && HasRoom)
             {
                 (_taken, _range) = (taken, 0);
                 Ends[taken.Partition.Partition] =
@@ -134,9 +140,10 @@ internal sealed class QueueReceiver(IBroker broker, Caller caller, string group,
             TakenRange range = _taken.Ranges[_range];
             if (record.Offset >= range.First)
             {
+                _headers += record.HeaderCount;
                 Bytes = write(record, _taken, new Receipt(_taken.Partition, record.Offset, holder).Format(group), range.Deliveries);
             }
-            return (record.Offset < range.Last || ++_range < _taken.Ranges.Count) && Bytes < ResponseBytesMax;
+            return (record.Offset < range.Last || ++_range < _taken.Ranges.Count) && HasRoom;
         }
     }
 }
