@@ -55,6 +55,9 @@ internal sealed class PartitionModel(TopicPartition partition)
 
     public TopicPartition Partition => partition;
 
+    /// <summary>Whether equal records can have several offsets, as dead letters do. The model then does not follow them.</summary>
+    public bool HasRepeats { get; set; }
+
     /// <summary>Records by offset, in the order in which they became known.</summary>
     public IReadOnlyDictionary<long, KnownRecord> Known => _known;
 

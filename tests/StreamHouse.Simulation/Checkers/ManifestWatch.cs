@@ -179,7 +179,10 @@ internal sealed class ManifestWatch(SimWorld world, LogModel model)
             {
                 throw new InvariantException($"{slice.Partition}: {key} goes from {offset - 2} to {at}.");
             }
-            log.Learn(at, hash, acknowledged: false, "a committed slice");
+            if (!log.HasRepeats)
+            {
+                log.Learn(at, hash, acknowledged: false, "a committed slice");
+            }
         }
         if (offset != slice.EndOffset)
         {

@@ -21,6 +21,7 @@ internal sealed class SimKernel
 
     public SimKernel(ulong seed, TextWriter? everything = null)
     {
+        Seed = seed;
         SimRandom random = new(seed);
         _order = random.Fork();
         Random = random;
@@ -34,6 +35,8 @@ internal sealed class SimKernel
 
     /// <summary>The generator from which the parts of the world fork theirs, in a fixed order.</summary>
     public SimRandom Random { get; }
+
+    public ulong Seed { get; }
 
     public SimTrace Trace { get; }
 

@@ -36,6 +36,7 @@ internal sealed class CopySteps(Stage stage, MirrorSteps mirrors, Counters count
         await StopAsync(site, node);
         (Func<Task> putBack, int era, int records, int increments) =
             (await FolderCopy.OfSingleAsync(site.World, node), stage.Era, stage.Ledger.Records.Count, counters.Count);
+        TimeSpan copiedAt = stage.Kernel.Now;
         stage.Story.Note($"copies the folder of {node.Name}");
         site.Held.Remove(node);
         stage.StartApplications();
@@ -56,6 +57,7 @@ internal sealed class CopySteps(Stage stage, MirrorSteps mirrors, Counters count
             if (site == stage.Home)
             {
                 stage.HasNewHistory = true;
+                stage.Workers?.ExcuseSince(copiedAt);
                 await stage.AuditAsync("After the folder was put back", missing => missing.Where(record => record.Number >= records));
                 await stage.FillOffsetsAsync(site);
                 stage.StartApplications();

@@ -25,4 +25,5 @@ internal enum Feature
     Transactions,
     Compaction,
     Classic,
+    Queues,
 }

@@ -105,8 +105,7 @@ internal sealed class GroupReader(SimKernel kernel, Ledger ledger, string group,
     private void Deliver(Site site, Written record)
     {
         _delivered.Add(record);
-        Written? skipped =
-            Unread.FirstOrDefault(r => record.IsOwed && r.Key == record.Key && r.Number < record.Number && r.Number >= ledger.OrderedFrom);
+        Written? skipped = ledger.FindSkipped(record, Unread);
         if (skipped is not null)
         {
             onSkip(site, $"The group {group} gets {record} in {site.Name}, but has not got {skipped}.");

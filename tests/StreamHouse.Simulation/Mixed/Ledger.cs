@@ -86,6 +86,10 @@ internal sealed class Ledger
     public bool IsReplaced(Written record, IEnumerable<Written> others) =>
         MayCompact && others.Any(other => other.Key == record.Key && other.Number > record.Number);
 
+    /// <summary>Returns one of a group's missing records that it should have got before this one.</summary>
+    public Written? FindSkipped(Written record, IEnumerable<Written> missing) =>
+        missing.FirstOrDefault(r => record.IsOwed && r.Key == record.Key && r.Number < record.Number && r.Number >= OrderedFrom);
+
     /// <summary>Returns the committed records of a response from an offset on, and the offset after them.</summary>
     public (List<Found> Records, long Next) Read(Fetched fetched, int partition, long from)
     {

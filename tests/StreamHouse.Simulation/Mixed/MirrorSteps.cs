@@ -202,7 +202,12 @@ internal sealed class MirrorSteps(Stage stage)
         await CreateAsync();
     }
 
-    private void Swap() => (stage.Home, Follows, stage.HasNewHistory, stage.Era) = (Away, false, false, stage.Era + 1);
+    private void Swap()
+    {
+        (stage.Home, Follows, stage.HasNewHistory, stage.Era) = (Away, false, false, stage.Era + 1);
+        // A mirror has only the start offsets of a queue, and these can be old.
+        stage.Workers?.ExcuseSince(TimeSpan.Zero);
+    }
 
     private async Task<MirrorStatus> StatusAsync() =>
         (await Away.OrderAsync(broker => broker.Mirrors.DescribeAsync(Stage.Topic, default))).Mirrors[0];

@@ -19,11 +19,18 @@ internal sealed class MixedScenario(string name = "mixed", Feature[]? only = nul
     /// <summary>The same for a node that comes back from a snapshot.</summary>
     public static Scenario Snapshots { get; } = new MixedScenario("mixed snapshots", [Feature.PutBack], hasCluster: true);
 
+    /// <summary>Tests and mutations name seeds of this one. Workers would change the course of those runs.</summary>
+    public static Scenario WithoutQueues { get; } = new MixedScenario("mixed without queues") { MayHaveQueues = false };
+
+    public bool MayHaveQueues { get; private init; } = only is null;
+
     public override string Name => name;
 
     public override async Task RunAsync(SimRun run)
     {
         HashSet<Feature> features = only?.ToHashSet() ?? Choose(run.Random);
+        // This choice has its own generator, so that a seed has the same other features in the scenario without queues.
+        features.UnionWith(MayHaveQueues && new SimRandom(~run.Kernel.Seed).Chance(0.5) ? [Feature.Queues] : []);
         int count = features.Overlaps([Feature.Mirror, Feature.Counter]) ? 2 : 1, special = run.Random.Next(count);
         using SimRegions regions = await SimRegions.StartAsync(run, [], hasCheckpoints: true);
         foreach ((int index, string region) in Names.Take(count).Index())
@@ -47,7 +54,10 @@ internal sealed class MixedScenario(string name = "mixed", Feature[]? only = nul
     {
         (double ofNodes, double ofOthers) = (random.Chance(0.13) ? 0.55 : 0, random.Pick([0.25, 0.4, 0.55]));
         HashSet<Feature> features =
-            [.. Enum.GetValues<Feature>().Where(f => random.Chance(f is Feature.Wipe or Feature.Replace or Feature.Grow ? ofNodes : ofOthers))];
+        [
+            .. Enum.GetValues<Feature>().Except([Feature.Queues])
+                .Where(f => random.Chance(f is Feature.Wipe or Feature.Replace or Feature.Grow ? ofNodes : ofOthers)),
+        ];
         if (features.Overlaps([Feature.Promote, Feature.Force]))
         {
             features.UnionWith(random.Chance(0.5) ? [Feature.Mirror, Feature.FailBack] : [Feature.Mirror]);

@@ -10,18 +10,22 @@ public sealed class MixedScenarioTests
 
     [Fact]
     [Full]
-    public void A_restore_during_an_election_counts_the_records_of_the_tail() => SharedRuns.ShouldHold("mixed", 101012101);
+    public void A_restore_during_an_election_counts_the_records_of_the_tail() =>
+        SharedRuns.ShouldHold(MixedScenario.WithoutQueues.Name, 101012101);
 
     [Fact]
     [Full]
-    public void A_group_skips_nothing_if_its_coordinator_hears_late_of_a_split() => SharedRuns.ShouldHold("mixed", 109004133);
+    public void A_group_skips_nothing_if_its_coordinator_hears_late_of_a_split() =>
+        SharedRuns.ShouldHold(MixedScenario.WithoutQueues.Name, 109004133);
 
     [Fact]
-    public void A_mirror_stores_no_group_offsets_of_a_history_that_its_source_has_lost() => SharedRuns.ShouldHold("mixed", 112003151);
+    public void A_mirror_stores_no_group_offsets_of_a_history_that_its_source_has_lost() =>
+        SharedRuns.ShouldHold(MixedScenario.WithoutQueues.Name, 112003151);
 
     [Fact]
     [Full]
-    public void A_fetch_of_a_deleted_offset_waits_while_its_leader_is_in_doubt() => SharedRuns.ShouldHold("mixed", 102000871);
+    public void A_fetch_of_a_deleted_offset_waits_while_its_leader_is_in_doubt() =>
+        SharedRuns.ShouldHold(MixedScenario.WithoutQueues.Name, 102000871);
 
     [Fact]
     public void The_table_counts_the_runs_in_which_both_features_acted()

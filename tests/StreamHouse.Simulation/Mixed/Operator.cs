@@ -72,7 +72,7 @@ internal sealed class Operator : IDisposable
         Feature.Crash => Repeat(() => On(_ => true, _nodes.CrashAsync)),
         Feature.CutLink => [new(_nodes.CutLinkAsync, () => _mirrors.Follows || _counters.Count > 0)],
         Feature.Compaction => [new(_topic.CompactAsync)],
-        Feature.Transactions or Feature.Classic => [],
+        Feature.Transactions or Feature.Classic or Feature.Queues => [],
         _ => throw new ArgumentOutOfRangeException(nameof(feature)),
     };
 
@@ -97,6 +97,8 @@ internal sealed class Operator : IDisposable
                 return Task.FromResult(reader.Unread.FirstOrDefault() is { } record ? $"The group {reader.Group} does not get {record}." : null);
             });
         }
+        await _stage.Home.UntilAsync(
+            () => Task.FromResult(_stage.Workers?.Unhandled.FirstOrDefault() is { } record ? $"No worker gets {record}." : null));
         _stage.RequireNoOpenSkip();
         await _counters.AuditAsync();
     }

@@ -24,6 +24,7 @@ internal sealed class Stage : IDisposable
         Sites = regions.Regions.ConvertAll(region => new Site(regions, region, features));
         (Home, _isClassic) = (Sites[0], features.Contains(Feature.Classic));
         Writer = new(run.Kernel, Ledger, Story, features.Contains(Feature.Transactions));
+        Workers = features.Contains(Feature.Queues) ? new(run.Kernel, Ledger, Story) : null;
     }
 
     public SimRegions Regions { get; }
@@ -44,6 +45,9 @@ internal sealed class Stage : IDisposable
     public Ledger Ledger { get; } = new();
 
     public Writer Writer { get; }
+
+    /// <summary>Null in a run without queues.</summary>
+    public Workers? Workers { get; }
 
     /// <summary>Each group with its region. Null for a group that moves with the producer.</summary>
     public List<(GroupReader Reader, Site? Region)> Readers { get; } = [];
@@ -82,6 +86,7 @@ internal sealed class Stage : IDisposable
     public void StartApplications()
     {
         Writer.Start(Home);
+        Workers?.Start(Home);
         Readers.ForEach(r => r.Reader.Start(r.Region ?? Home));
     }
 
@@ -93,6 +98,7 @@ internal sealed class Stage : IDisposable
 
     public async Task StopReadersAsync(Site site)
     {
+        await (site == Home && Workers is not null ? Workers.StopAsync() : Task.CompletedTask);
         foreach (Task stop in ReadersIn(site).Select(reader => reader.StopAsync()).ToList())
         {
             await stop;

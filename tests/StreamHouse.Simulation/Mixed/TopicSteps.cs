@@ -11,7 +11,7 @@ namespace StreamHouse.Simulation.Mixed;
 /// <summary>What the operator does to the home's topic. See docs/operate/recovery.md and docs/operate/splits.md.</summary>
 internal sealed class TopicSteps(Stage stage)
 {
-    private (CheckpointEntry Entry, int Era)? _checkpoint;
+    private (CheckpointEntry Entry, int Era, TimeSpan AskedAt)? _checkpoint;
     private int _schemas;
 
     /// <summary>Whether the home has made a checkpoint since its promotion.</summary>
@@ -34,7 +34,8 @@ internal sealed class TopicSteps(Stage stage)
 
     public async Task MakeCheckpointAsync()
     {
-        _checkpoint = (await Home.OrderAsync(broker => broker.Recovery!.CreateCheckpointAsync(default)), stage.Era);
+        TimeSpan askedAt = stage.Kernel.Now;
+        _checkpoint = (await Home.OrderAsync(broker => broker.Recovery!.CreateCheckpointAsync(default)), stage.Era, askedAt);
         stage.Story.Note($"makes a checkpoint in {Home.Name}");
     }
 
@@ -48,6 +49,7 @@ internal sealed class TopicSteps(Stage stage)
         {
             long later = (await OrderAsync(request with { IsDryRun = true })).LaterRecords;
             await OrderAsync(request);
+            stage.Workers?.ExcuseSince(_checkpoint.Value.AskedAt);
             stage.Story.Note(Feature.Restore, $"restores the topic in {Home.Name}, and hears that {later} records may be lost");
             await ContinueAsync("After the restore", missing => missing.Count <= later ? missing : []);
             await stage.FillOffsetsAsync(Home);

@@ -33,6 +33,10 @@ internal sealed class Writer(SimKernel kernel, Ledger ledger, Story story, bool 
     /// <summary>The only field of its records' schema, which it registers as serializers do. Null for records without a schema.</summary>
     public string? Field { get; set; }
 
+    /// <summary>Whether a transactional producer must begin anew after this error.</summary>
+    public static bool EndsTransaction(BrokerErrorCode error) => error is BrokerErrorCode.ProducerFenced or BrokerErrorCode.InvalidProducerEpoch
+        or BrokerErrorCode.InvalidTransactionState or BrokerErrorCode.UnknownProducer;
+
     /// <summary>Sends some records without a pause, and waits for their outcomes.</summary>
     public async Task HurryAsync(int records)
     {
@@ -101,8 +105,7 @@ internal sealed class Writer(SimKernel kernel, Ledger ledger, Story story, bool 
         Forget();
     }
 
-    private bool EndsTransaction(BrokerException e) => isTransactional && e.Code is BrokerErrorCode.ProducerFenced
-        or BrokerErrorCode.InvalidProducerEpoch or BrokerErrorCode.InvalidTransactionState or BrokerErrorCode.UnknownProducer;
+    private bool EndsTransaction(BrokerException e) => isTransactional && EndsTransaction(e.Code);
 
     // Each transaction has its own epoch, so that a late request cannot reach the next one.
     private async Task EndAsync(Site site)

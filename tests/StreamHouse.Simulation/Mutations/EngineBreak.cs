@@ -551,4 +551,85 @@ internal enum EngineBreak
 
     /// <summary>A node that a rolled-back majority contradicts names no loss, and asks for an empty folder.</summary>
     FollowRolledBackNodes,
+
+    /// <summary>A server loads a queue without its lease, and keeps the version.</summary>
+    LoadWithoutFence,
+
+    /// <summary>A server stores a queue's write whatever its version.</summary>
+    WriteWithoutVersion,
+
+    /// <summary>A server begins the versions of each queue at 0.</summary>
+    VersionFromZero,
+
+    /// <summary>A server keeps a queue's state after a write with an unknown outcome.</summary>
+    KeepStateAfterTimeout,
+
+    /// <summary>A server confirms an accept before it is stored.</summary>
+    AcceptBeforeCommit,
+
+    /// <summary>A server delivers a record before its count is stored.</summary>
+    TakeBeforeCommit,
+
+    /// <summary>A server ends all locks when it loads a queue.</summary>
+    ForgetHolders,
+
+    /// <summary>A server confirms a renewal without a write.</summary>
+    RenewFromMemory,
+
+    /// <summary>A server keeps a cursor that the log has lost.</summary>
+    CursorBeyondLog,
+
+    /// <summary>A server keeps only the first open range of a queue.</summary>
+    DropRanges,
+
+    /// <summary>A server takes offsets that its response lacks.</summary>
+    TakeBeyondResponse,
+
+    /// <summary>A server lets any worker settle a held record.</summary>
+    SettleWithoutHolder,
+
+    /// <summary>A server does not count the deliveries of a closed session.</summary>
+    RefundOnClose,
+
+    /// <summary>A server sends a last delivery together with other records.</summary>
+    LastDeliveryInBatch,
+
+    /// <summary>A server lets a record pass one of its key that waits.</summary>
+    PassWaitingRecord,
+
+    /// <summary>A server frees ordered records when a connection breaks.</summary>
+    ReleaseOnDisconnect,
+
+    /// <summary>A server begins key order without the keys of the open records.</summary>
+    OrderWithoutHashes,
+
+    /// <summary>A server delivers by a wall clock that has jumped.</summary>
+    TrustWallClock,
+
+    /// <summary>A server makes a record dead before its letter is durable.</summary>
+    DeadBeforeLetter,
+
+    /// <summary>A server redrives a finished record.</summary>
+    RedriveFinished,
+
+    /// <summary>A server finds the latest offset only at the first take.</summary>
+    ResolveLatestLate,
+
+    /// <summary>A server begins the queue of an added partition at its end.</summary>
+    NewPartitionAtLatest,
+
+    /// <summary>A server adds the row of a deleted queue when it loads.</summary>
+    LoadRevivesQueue,
+
+    /// <summary>A server resets a queue, and keeps its versions.</summary>
+    ResetWithoutFence,
+
+    /// <summary>A server takes at each leader for which a long poll waits.</summary>
+    TakeWhileWaiting,
+
+    /// <summary>A server delivers the records of aborted transactions.</summary>
+    DeliverAborted,
+
+    /// <summary>A server takes from a split's child before its parent is finished.</summary>
+    TakeChildEarly,
 }

@@ -252,6 +252,6 @@ internal static class EnginePatches
         new(ReuseReplicaId, "ReplicaIds", "«config.Regions.Length > 1» &&", "false"),
         new(RejoinWithOldState, "RegionTopic", "bool isOld = «forgets» &&", "false"),
         new(RejoinWithOldState, "RegionTopic", "_ => «forgets»)", "false"),
-        .. BalanceBreaks.Patches, .. ColdBreaks.Patches, .. SplitBreaks.Patches, .. MixedBreaks.Patches,
+        .. BalanceBreaks.Patches, .. ColdBreaks.Patches, .. SplitBreaks.Patches, .. MixedBreaks.Patches, .. QueueBreaks.Patches,
     ];
 }

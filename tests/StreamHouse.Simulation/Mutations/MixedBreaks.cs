@@ -6,6 +6,8 @@ namespace StreamHouse.Simulation.Mutations;
 /// <summary>The deliberate breaks that show only where features meet.</summary>
 internal static class MixedBreaks
 {
+    private const string Mixed = "mixed without queues";
+
     public static IReadOnlyList<Patch> Patches { get; } =
     [
         new(SkipFingerprint, "HistoryCheck", "found == Likeness.Other", "false"),
@@ -25,14 +27,14 @@ internal static class MixedBreaks
 
     public static IReadOnlyList<DeliberateBreak> All { get; } =
     [
-        DeliberateBreak.Engine(SkipFingerprint, "goes on copying after its source has come back from a copy", "mixed", 30, 400),
-        DeliberateBreak.Engine(TrustCopiedRegion, "keeps the replica id of a region that has come back from a copy", "mixed", 1, 100),
+        DeliberateBreak.Engine(SkipFingerprint, "goes on copying after its source has come back from a copy", Mixed, 30, 400),
+        DeliberateBreak.Engine(TrustCopiedRegion, "keeps the replica id of a region that has come back from a copy", Mixed, 1, 100),
         DeliberateBreak.Engine(WipeWithoutCopies, "allows a wipe without counting the copies of objects", "mixed wipes", 14, 40),
-        DeliberateBreak.Engine(IgnorePausedCleanup, "lets a mirror expire what its source protects", "mixed", 13, 100),
-        DeliberateBreak.Engine(DropOffsetsAtReset, "drops the offsets of local groups in a reset", "mixed", 28, 200),
-        DeliberateBreak.Engine(PromoteWithoutSchemas, "promotes a mirror before its schemas are copied", "mixed", 5, 300),
-        DeliberateBreak.Engine(ForgetJoinedEnd, "lets a new group skip the records of a waiting child", "mixed", 18, 100),
-        DeliberateBreak.Engine(RestartUnderMembers, "replaces a mirror under the members that read it", "mixed", 11, 200),
+        DeliberateBreak.Engine(IgnorePausedCleanup, "lets a mirror expire what its source protects", Mixed, 13, 100),
+        DeliberateBreak.Engine(DropOffsetsAtReset, "drops the offsets of local groups in a reset", Mixed, 28, 200),
+        DeliberateBreak.Engine(PromoteWithoutSchemas, "promotes a mirror before its schemas are copied", Mixed, 5, 300),
+        DeliberateBreak.Engine(ForgetJoinedEnd, "lets a new group skip the records of a waiting child", Mixed, 18, 100),
+        DeliberateBreak.Engine(RestartUnderMembers, "replaces a mirror under the members that read it", Mixed, 11, 200),
         DeliberateBreak.Engine(FollowRolledBackNodes, "lets a node follow a majority that was rolled back", "mixed snapshots", 1, 40),
     ];
 }

@@ -2,6 +2,7 @@ using StreamHouse.Simulation.Balancing;
 using StreamHouse.Simulation.Clusters.Runs;
 using StreamHouse.Simulation.Cold;
 using StreamHouse.Simulation.Mixed;
+using StreamHouse.Simulation.Queues;
 using StreamHouse.Simulation.Quorums;
 using StreamHouse.Simulation.Recovery;
 using StreamHouse.Simulation.Regions;
@@ -21,7 +22,7 @@ internal static class AllScenarios
         new Forwarding(), new References(), new Transactions(isLocal: false), new Transactions(isLocal: true),
         new GroupProtocols(), new LostStores(), new RaftNodes(), new RaftEngines(), new QuorumTopics(), new PlannedQuorum(), new LongWrites(),
         new RecoveryScenario(), new MirrorScenario(), new ActiveScenario(), new LateSchemas(),
-        .. BalanceScenarios.Every, .. ColdScenarios.Every, .. SplitScenarios.Every, new MixedScenario(),
+        .. BalanceScenarios.Every, .. ColdScenarios.Every, .. SplitScenarios.Every, new QueueScenario(), new MixedScenario(),
     ];
 
     /// <summary>Finds a scenario by name, including those that run only in tests or on request.</summary>
@@ -35,6 +36,7 @@ internal static class AllScenarios
             .. RecoveryIncident.All, .. MirrorScenario.Incidents, .. ActiveScenario.Incidents,
             .. BalanceScenarios.Incidents, .. ColdScenarios.Incidents, .. SplitScenarios.Incidents, MixedScenario.Wipes,
             MixedScenario.Snapshots,
+            MixedScenario.WithoutQueues, .. QueueIncident.All,
         ])
         .FirstOrDefault(s => s.Name == name);
 }

@@ -53,6 +53,18 @@ internal sealed class SimPeerCalls(SimWorld world, SimProcess process) : IPeerCa
         return AskAsync(coordinator, broker => call.RunAsync(broker.Groups, ct), GroupTimeout);
     }
 
+    public async Task<QueueAnswer> AskQueueAsync(ClusterNode leader, QueueCall call, CancellationToken ct)
+    {
+        Task<QueueAnswer> answer = AskAsync(leader, AnswerAsync, GroupTimeout, "queues");
+        return await Cancellable.WaitAsync(answer, ct);
+
+        async Task<QueueAnswer> AnswerAsync(LocalBroker broker)
+        {
+            using QueueAnswer pooled = await broker.Peer.AnswerQueueAsync(call, ct);
+            return pooled with { Taken = [.. pooled.Taken.Select(taken => taken with { Batches = taken.Batches.ToArray(), Rented = null })] };
+        }
+    }
+
     public Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(ClusterNode leader, TopicPartition partition, CancellationToken ct) =>
         AskAsync(leader, broker => broker.Partitions.ListProducersAsync(partition, ct));
 
@@ -117,11 +129,11 @@ internal sealed class SimPeerCalls(SimWorld world, SimProcess process) : IPeerCa
         // Simulated connections end with their processes.
     }
 
-    private async Task<T> AskAsync<T>(ClusterNode leader, Func<LocalBroker, Task<T>> ask, TimeSpan? timeout = null)
+    private async Task<T> AskAsync<T>(ClusterNode leader, Func<LocalBroker, Task<T>> ask, TimeSpan? timeout = null, string use = "questions")
     {
         try
         {
-            return await ConnectTo(leader, "questions").CallAsync(ask, timeout ?? Timeout);
+            return await ConnectTo(leader, use).CallAsync(ask, timeout ?? Timeout);
         }
         catch (SimNetworkException e)
         {

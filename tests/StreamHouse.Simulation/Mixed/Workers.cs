@@ -1,0 +1,97 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Queues;
+using StreamHouse.Simulation.Kernel;
+using StreamHouse.Simulation.Queues;
+using StreamHouse.Simulation.Regions;
+
+namespace StreamHouse.Simulation.Mixed;
+
+/// <summary>
+/// The workers of a queue with key order, in the producer's region. Like an application, they create their queue when they start. They must get
+/// each record in order, and none after its confirmed accept.
+/// </summary>
+internal sealed class Workers(SimKernel kernel, Ledger ledger, Story story) : Application(kernel)
+{
+    private const string Group = "shipping";
+
+    private static readonly Dictionary<string, string?> Settings = new()
+    {
+        [QueueRules.StartName] = "earliest",
+        [QueueRules.IsolationName] = "read_committed",
+        [QueueRules.OrderName] = "key",
+        [QueueRules.DeliveryLimitName] = "10",
+    };
+
+    private readonly HashSet<Written> _handled = [];
+    private readonly Dictionary<Written, TimeSpan> _confirmed = [];
+    private long _holders;
+    private bool _hasQueue;
+
+    public IEnumerable<Written> Unhandled => ledger.Records.Where(r => r.IsOwed && !_handled.Contains(r) && !ledger.IsReplaced(r, _handled));
+
+    /// <summary>Lets the records return whose accepts were confirmed since a time.</summary>
+    public void ExcuseSince(TimeSpan time) => _confirmed.Where(c => c.Value >= time).ToList().ForEach(c => _confirmed.Remove(c.Key));
+
+    protected override async Task<TimeSpan> StepAsync(Site site)
+    {
+        if (!_hasQueue)
+        {
+            await site.OrderAsync(broker => broker.Cluster.ChangeGroupSettingsAsync(Group, Settings, default));
+            await site.OrderAsync(broker => broker.Queues.CreateAsync(Group, SimRemoteLog.Require(broker, Stage.Topic).Id, default));
+            _hasQueue = true;
+        }
+        try
+        {
+            TakeRequest request = new(Group, [], new(++_holders, Random.Between(2, 4), 1 << 20) { Lock = TimeSpan.FromSeconds(1) }, TimeSpan.Zero);
+            Taken taken = await site.TryAsync(broker => Taken.FromAsync(broker, SimRemoteLog.Require(broker, Stage.Topic), request), Group);
+            taken.Records.ForEach(record => Check(site, record));
+            foreach (TakenRecord record in taken.Records)
+            {
+                await HandleAsync(site, record, request.Terms.Holder);
+            }
+            taken.Errors.ForEach(error => Site.Demand(error));
+            return TimeSpan.FromMilliseconds(Random.Between(20, taken.Records.Count > 0 ? 300 : 1500));
+        }
+        catch (Exception e) when (Site.IsPassing(e))
+        {
+            Kernel.Trace.Add(Group, $"{e.Message}");
+            return TimeSpan.FromMilliseconds(300);
+        }
+    }
+
+    protected override Task CloseAsync(Site site)
+    {
+        _hasQueue = false;
+        return Task.CompletedTask;
+    }
+
+    private void Check(Site site, TakenRecord taken)
+    {
+        Written record = ledger.Records[taken.Number];
+        Kernel.Trace.Add(Group, $"gets delivery {taken.Count} of {record} in {site.Name}");
+        story.Acted.Add(Feature.Queues);
+        Require(record.Outcome != Outcome.Hidden, $"A worker gets {record}, whose transaction is open or aborted.");
+        Require(!_confirmed.ContainsKey(record), $"A worker gets {record} in {site.Name} again after a confirmed accept.");
+        Written? skipped = ledger.FindSkipped(record, Unhandled);
+        Require(skipped is null, $"A worker gets {record} in {site.Name}, but {skipped} is not finished.");
+    }
+
+    // Some early deliveries fail or are abandoned, so that the operator's steps meet open records between finished ones.
+    private async Task HandleAsync(Site site, TakenRecord taken, long holder)
+    {
+        (Written record, bool fails) = (ledger.Records[taken.Number], taken.Count < 3 && Random.Chance(0.25));
+        if (fails && Random.Chance(0.6))
+        {
+            return;
+        }
+        _handled.UnionWith(fails ? [] : [record]);
+        Acknowledgement ack = new(taken.Offset, taken.Offset, fails ? AcknowledgeType.Release : AcknowledgeType.Accept);
+        Settlement settlement = new(taken.Partition, holder, SettlementKind.Receipt, [ack]);
+        if (await site.TryAsync(broker => broker.Queues.SettleAsync(Group, [settlement], default), Group) is [BrokerErrorCode.None] && !fails)
+        {
+            Kernel.Trace.Add(Group, $"has accepted {record}");
+            _confirmed[record] = Kernel.Now;
+        }
+    }
+}
