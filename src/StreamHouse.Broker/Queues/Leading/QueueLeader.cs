@@ -109,7 +109,7 @@ internal sealed class QueueLeader(
         {
             queue.Refresh();
             records = queue.State.Redrive(offsets.First, offsets.End);
-            commit = queue.Commit();
+            commit = queue.CommitAnyway();
         }
         _ = queue.Flush();
         return await commit is { } failure ? throw new BrokerException(failure.Code, failure.Message) : new QueueAnswer { Redriven = records };

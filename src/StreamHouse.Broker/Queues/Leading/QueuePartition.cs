@@ -100,6 +100,13 @@ internal sealed partial class QueuePartition
         return (_nextCommit ?? _commitInFlight)?.Task ?? Unchanged;
     }
 
+    /// <summary>Like <see cref="Commit"/>, but it writes even without a change. Otherwise a deposed leader would respond from an old state.</summary>
+    public Task<BrokerException?> CommitAnyway()
+    {
+        _mustWrite = true;
+        return Commit();
+    }
+
     /// <summary>Starts the commit of all changes, and wakes a receiver if there are records. Returns that commit.</summary>
     public Task<BrokerException?> Flush()
     {
@@ -133,7 +140,7 @@ internal sealed partial class QueuePartition
         lock (_lock)
         {
             Refresh();
-            return (State.Settle(settlement), Commit());
+            return (State.Settle(settlement), settlement.Acknowledgements.Count > 0 ? CommitAnyway() : Commit());
         }
     }
 
