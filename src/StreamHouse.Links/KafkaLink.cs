@@ -117,6 +117,9 @@ internal sealed class KafkaLink : IRemoteLog, IDisposable
     public async Task<IReadOnlyList<RemoteCommit>> ReadCommitsAsync(string group, IReadOnlyList<RemotePartition>? partitions, CancellationToken ct) =>
         partitions is [] ? [] : await AskCoordinatorAsync(group, c => c.ReadCommitsAsync(group, partitions?.ToHashSet(), ct), ct);
 
+    public async Task<IReadOnlyList<RemoteCommit>?> ReadQueueStartsAsync(string group, CancellationToken ct) =>
+        await AskCoordinatorAsync(group, c => c.ReadQueueStartsAsync(group, ct), ct);
+
     public Task CommitAsync(string group, IReadOnlyList<RemoteCommit> commits, CancellationToken ct) => commits.Count == 0
         ? Task.CompletedTask
         : AskCoordinatorAsync(group, async c => (await c.CommitAsync(group, [.. commits.Reverse().DistinctBy(x => x.Partition)], ct), true), ct);

@@ -22,6 +22,7 @@ internal sealed class SourceVersions
         [ApiKey.DescribeConfigs] = (1, 4),
         [ApiKey.SaslAuthenticate] = (0, 2),
         [ApiKey.IncrementalAlterConfigs] = (0, 1),
+        [ApiKey.DescribeShareGroupOffsets] = (0, 1),
     };
 
     private readonly Dictionary<ApiKey, (short Min, short Max)> _common = [];

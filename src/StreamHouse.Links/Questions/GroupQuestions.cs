@@ -81,4 +81,24 @@ internal static class GroupQuestions
         }
         return Array.Find(answers.Finish(), static error => error != KafkaErrorCode.None);
     }
+
+    /// <summary>Reads the known start offsets of a share group. They are null if the source does not serve that request.</summary>
+    public static async Task<(KafkaErrorCode Error, RemoteCommit[]? Starts)> ReadQueueStartsAsync(
+        this SourceConnection connection, string group, CancellationToken ct)
+    {
+        if (connection.Versions.Find(ApiKey.DescribeShareGroupOffsets) is null)
+        {
+            return (KafkaErrorCode.None, null);
+        }
+        DescribeShareGroupOffsetsResponse response = await connection.CallAsync<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse>(
+            new() { Groups = [new() { GroupId = group }] }, ct);
+        if (response.Groups is not [{ } found] || found.GroupId != group)
+        {
+            throw connection.Channel.Nonsense("It describes another group.");
+        }
+        IEnumerable<RemoteCommit> starts = found.Topics.SelectMany(
+            static t => t.Partitions.Where(static p => p is { ErrorCode: KafkaErrorCode.None, StartOffset: >= 0 }),
+            static (t, p) => new RemoteCommit(new(t.TopicName, p.PartitionIndex), p.StartOffset, null));
+        return (found.ErrorCode, [.. starts.DistinctBy(static start => start.Partition)]);
+    }
 }

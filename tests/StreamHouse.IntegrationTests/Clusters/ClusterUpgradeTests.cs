@@ -51,7 +51,10 @@ public sealed class ClusterUpgradeTests(ITestOutputHelper output) : IAsyncDispos
             await RestartAsync(last, old, asked: first, wipes: true);
             await CheckAsync(load);
         }
+        (await CliRun.RunAsync(_nodes[first].Grpc, "queue", "create", KafkaLoad.Topic, "workers")).Error.ShouldContain("version without queues");
         await RestartAsync(last, ServerProcess.Executable, asked: first);
+        await RunAsync(last, $"queue create {KafkaLoad.Topic} workers");
+        (await RunAsync(last, $"queue receive {KafkaLoad.Topic} workers --wait 30s --then ack")).Output.ShouldNotBeEmpty();
         await CheckAsync(load);
         foreach (string name in _site.Seeds)
         {

@@ -70,6 +70,24 @@ public sealed class MirrorTests
     }
 
     [Fact]
+    public async Task Queue_continues_after_a_promotion_and_after_the_failback()
+    {
+        await using RegionRig rig = await TestSite.Quiet.With(BackgroundWork.Checkpoints).StartRegionsAsync();
+        (Region east, Region west) = rig;
+        await east.CreateAsync("orders", "first", "second", "third");
+        await east.RunAsync("queue create orders billing");
+        await east.RunAsync("queue receive orders billing --then ack", 0, "first");
+        await west.RunAsync("mirror create orders --link east --groups billing");
+
+        await west.RunAsync("mirror promote orders", 0, "2 for billing");
+
+        await west.RunAsync("queue receive orders billing --then ack", 0, "second");
+        await east.RunAsync("mirror failback orders --link west --groups billing");
+        await east.RunAsync("mirror promote orders", 0, "1 for billing");
+        await east.RunAsync("queue receive orders billing --then ack", 0, "third");
+    }
+
+    [Fact]
     public async Task Pattern_picks_up_later_topics_and_commands_take_all_its_mirrors()
     {
         await using RegionRig rig = await TestSite.Quiet.With(BackgroundWork.Checkpoints).StartRegionsAsync();

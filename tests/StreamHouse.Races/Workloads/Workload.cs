@@ -14,6 +14,7 @@ public enum Workload
     DiskCache,
     Splits,
     Registry,
+    Queues,
 
     /// <summary>One forced order instead of random pauses. See <see cref="Workloads.WriterChange"/>.</summary>
     WriterChange,

@@ -28,6 +28,7 @@ internal static class WorkloadProcess
                 Workload.Regions => RegionsWorkload.RunAsync(folder, load),
                 Workload.DiskCache => DiskCacheWorkload.RunAsync(folder, load),
                 Workload.Splits => SplitWorkload.RunAsync(folder, load),
+                Workload.Queues => HostedServer.RunAsync(folder, server => new QueueWorkload(server).RunAsync(load)),
                 Workload.Registry => RegistryWorkload.RunAsync(load),
                 Workload.NodeLog => NodeLogWorkload.RunAsync(folder, load),
                 Workload.RaftHost => new RaftWorkload(folder, load).RunAsync(),

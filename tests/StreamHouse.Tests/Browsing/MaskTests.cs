@@ -14,6 +14,27 @@ public sealed class MaskTests(BrowsingRig rig)
 {
     private static readonly RecordMasks Emails = new() { Paths = ["$..email", "$.cards[*]"], Headers = ["Authorization"], Key = true };
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Dead_letter_has_a_copy_only_if_its_topic_has_the_masks(bool hasMasks)
+    {
+        string topic = await rig.TopicWithAsync(Utf8("""{"email":"secret"}"""));
+        string dead = await rig.NewTopicAsync(1, ("errors.deadletterqueue.group.enable", "true"));
+        await rig.Records.SetMasksAsync(topic, Emails);
+        await (hasMasks ? rig.Records.SetMasksAsync(dead, Emails) : Task.CompletedTask);
+        await rig.Admin.Queues.CreateAsync(topic, topic, new Dictionary<string, string>
+        {
+            ["errors.deadletterqueue.topic.name"] = dead,
+            ["errors.deadletterqueue.copy.record.enable"] = "true",
+        });
+
+        await rig.Admin.Queues.RejectAsync(topic, topic, [(await rig.Admin.Queues.ReceiveAsync(topic, topic))[0].Receipt]);
+
+        List<BrowsedRecord> letters = await Eventually.ValueAsync(() => rig.AllAsync(dead), all => all.Count > 0);
+        Text(letters[0].Value).ShouldBe(hasMasks ? """{"email":"***"}""" : null);
+    }
+
     [Fact]
     public async Task No_view_and_no_condition_reveals_what_is_masked()
     {
