@@ -32,7 +32,7 @@ say "Killing $victim, which leads jobs/0"
 crash "$victim"
 [ "$victim" = node-1 ] && survivor=node-2 || survivor=node-1
 await_end workers
-ctl "$survivor" queue describe jobs --group workers
+ctl "$survivor" queue describe jobs workers
 
 say "Auditing the workers' journal and the dead letters"
 /usr/bin/python3 demo/workers.py audit "$(address "$survivor" http)" "$folder/journal"

@@ -33,8 +33,7 @@ internal sealed class QueueWorkload(HostedServer server)
         {
             load.Add("send", () => SendAsync(producer, key));
         }
-        load.Add("abandon", () => _queues.ReceiveAsync(Topic, "reset", 3, TimeSpan.FromMilliseconds(500), TimeSpan.FromMilliseconds(2)).ContinueWith(
-            static _ => { }, TaskScheduler.Default));
+        load.Add("abandon", AbandonAsync);
         load.Add("reset", () => _queues.ResetAsync(Topic, "reset", ResetPosition.Earliest));
         using CancellationTokenSource stop = new();
         await await Task.WhenAny([load.RunAsync(), .. Enumerable.Range(0, Keys + 1).Select(_ => WorkAsync(stop.Token))]);
