@@ -17,7 +17,9 @@ public sealed class FleetShareTests(S3Server s3) : IClassFixture<S3Server>
         await using EmbeddedServer agent = await site.InFleet(s3, database, "agent").StartEmbeddedAsync();
         await using EmbeddedServer api = await site.InFleet(s3, database, "api").With("Role=Api").StartEmbeddedAsync();
 
-        // The first expects broker 1. The second expects a changed setting to apply at once, but the leader reads it with its next scan.
-        await ShareGoldenTests.PlayAsync(api, waitsForLocks: false, "first heartbeat assigns nothing", "the delivery limit is lowered");
+        // The first expects broker 1. The others expect a changed setting to apply at once, but the agent reads it with its next scan.
+        await ShareGoldenTests.PlayAsync(
+            api, waitsForLocks: false, "first heartbeat assigns nothing", "the delivery limit is lowered", "renewal is switched off",
+            "settings reach a running member");
     }
 }

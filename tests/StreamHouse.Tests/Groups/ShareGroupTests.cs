@@ -130,8 +130,7 @@ public sealed class ShareGroupTests
         IBroker broker = (await rig.AddAsync("a")).Broker;
         await rig.FindCoordinatorAsync("g");
         await rig.Store.RegisterSessionAsync(
-            broker.Cluster.View!.Nodes[0].Session with { Incarnation = Guid.NewGuid(), AgentId = "old", Capacity = 0, KnowsQueues = false },
-            TimeSpan.FromMinutes(5), Ct);
+            new(Guid.NewGuid(), "old", new Dictionary<string, string>()) { Capacity = 0 }, TimeSpan.FromMinutes(5), Ct);
 
         (await BeatAsync(broker, "m", 0, ["t"])).Error.ShouldBe(BrokerErrorCode.UpgradeNeeded);
         (await broker.Groups.DescribeAsync("g", Ct)).State.ShouldBe(GroupState.Dead);
