@@ -71,6 +71,7 @@ internal sealed class MirrorSteps(Stage stage)
     {
         await stage.AwaitOffsetsAsync();
         await stage.StopReadersAsync(Home);
+        long[] starts = stage.Workers is null ? [] : await Workers.ReadStartsAsync(Home);
         await TendAsync(await StatusAsync());
         stage.Story.Note($"asks for the promotion in {Away.Name}");
         MirrorStatus status = await AskAsync(Promotion.Planned);
@@ -95,6 +96,7 @@ internal sealed class MirrorSteps(Stage stage)
         {
             stage.Story.Note(Feature.Promote, $"has promoted the mirror in {Away.Name} without loss");
             await stage.Writer.StopAsync();
+            stage.Workers?.ExcuseFrom(starts);
             Swap();
             await stage.AuditAsync("After a planned promotion");
         }
@@ -124,6 +126,7 @@ internal sealed class MirrorSteps(Stage stage)
             Feature.Force, $"has promoted the mirror in {Away.Name} by force, at {string.Join(' ', status.Partitions.Select(p => p.Offset))}");
         (bool isBlind, stage.OpenSkip) = (stage.HasNewHistory, null);
         stage.Ledger.OrderedFrom = isBlind ? stage.Ledger.Records.Count : stage.Ledger.OrderedFrom;
+        stage.Workers?.ExcuseSince(TimeSpan.Zero);
         Swap();
 
         // Schemas that were not copied yet are a part of the loss. An id of another schema must have been reported.
@@ -202,12 +205,7 @@ internal sealed class MirrorSteps(Stage stage)
         await CreateAsync();
     }
 
-    private void Swap()
-    {
-        (stage.Home, Follows, stage.HasNewHistory, stage.Era) = (Away, false, false, stage.Era + 1);
-        // A mirror has only the start offsets of a queue, and these can be old.
-        stage.Workers?.ExcuseSince(TimeSpan.Zero);
-    }
+    private void Swap() => (stage.Home, Follows, stage.HasNewHistory, stage.Era) = (Away, false, false, stage.Era + 1);
 
     private async Task<MirrorStatus> StatusAsync() =>
         (await Away.OrderAsync(broker => broker.Mirrors.DescribeAsync(Stage.Topic, default))).Mirrors[0];

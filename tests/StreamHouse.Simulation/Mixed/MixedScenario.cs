@@ -39,7 +39,10 @@ internal sealed class MixedScenario(string name = "mixed", Feature[]? only = nul
                 : features.Contains(Feature.Grow) ? Durability.Local
                 : hasCluster || features.Overlaps([Feature.Wipe, Feature.Replace]) ? Durability.Quorum
                 : run.Random.Next(100) switch { < 84 => Durability.Local, < 96 => Durability.Object, _ => Durability.Quorum };
-            regions.Regions.Add(new SimRegion(regions, region, await run.World.AddRegionAsync(region), durability));
+            regions.Regions.Add(new SimRegion(regions, region, await run.World.AddRegionAsync(region), durability)
+            {
+                HasQueues = features.Contains(Feature.Queues),
+            });
         }
         using Stage stage = new(run, regions, features);
         stage.Story.Note(

@@ -33,6 +33,17 @@ internal sealed class Workers(SimKernel kernel, Ledger ledger, Story story) : Ap
     /// <summary>Lets the records return whose accepts were confirmed since a time.</summary>
     public void ExcuseSince(TimeSpan time) => _confirmed.Where(c => c.Value >= time).ToList().ForEach(c => _confirmed.Remove(c.Key));
 
+    /// <summary>Lets the records return from an offset of each partition on.</summary>
+    public void ExcuseFrom(long[] starts) => _confirmed.Keys
+        .Where(r => r.Place is not var (partition, offset) || offset >= starts.ElementAtOrDefault(partition)).ToList()
+        .ForEach(r => _confirmed.Remove(r));
+
+    public static async Task<long[]> ReadStartsAsync(Site site) =>
+    [
+        .. (await site.OrderAsync(broker => broker.Queues.ListAsync(Group, SimRemoteLog.Require(broker, Stage.Topic).Id, default)))
+            .SelectMany(queue => queue.Partitions).Select(partition => partition.StartOffset),
+    ];
+
     protected override async Task<TimeSpan> StepAsync(Site site)
     {
         if (!_hasQueue)
@@ -73,7 +84,7 @@ internal sealed class Workers(SimKernel kernel, Ledger ledger, Story story) : Ap
         story.Acted.Add(Feature.Queues);
         Require(record.Outcome != Outcome.Hidden, $"A worker gets {record}, whose transaction is open or aborted.");
         Require(!_confirmed.ContainsKey(record), $"A worker gets {record} in {site.Name} again after a confirmed accept.");
-        Written? skipped = ledger.FindSkipped(record, Unhandled);
+        Written? skipped = ledger.FindSkipped(record, Unhandled.Where(older => !ledger.IsReplaced(older, [record])));
         Require(skipped is null, $"A worker gets {record} in {site.Name}, but {skipped} is not finished.");
     }
 

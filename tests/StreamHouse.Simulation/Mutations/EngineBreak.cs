@@ -632,4 +632,10 @@ internal enum EngineBreak
 
     /// <summary>A server takes from a split's child before its parent is finished.</summary>
     TakeChildEarly,
+
+    /// <summary>A server lets a record expire before it is due.</summary>
+    ExpireScheduled,
+
+    /// <summary>A server exports the queues after a checkpoint's uploads.</summary>
+    QueuesAfterFlush,
 }

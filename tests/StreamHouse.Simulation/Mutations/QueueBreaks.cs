@@ -56,6 +56,9 @@ internal static class QueueBreaks
             + "if (first.Task.IsCompleted) { await routes.AskAsync(leader, call with { Wait = null, Take = request.Terms }, default); }"),
         new(DeliverAborted, "QueueReader", "fetch.Aborted", "fetch.Aborted.Take(0).ToList()"),
         new(TakeChildEarly, "QueuePartition", "«WaitsForAncestors» &&", "false"),
+        new(ExpireScheduled, "ScheduledRecords", "Math.Max(extra, delayMs)", "0"),
+        new(QueuesAfterFlush, "TableExport", "Array.ForEach(«Progress»,", "Progress[..1]"),
+        new(QueuesAfterFlush, "TableExport", "Progress.Contains(t.Name)", "t.Name == Progress[0]"),
     ];
 
     public static IReadOnlyList<DeliberateBreak> All { get; } =
@@ -87,5 +90,7 @@ internal static class QueueBreaks
         DeliberateBreak.Engine(TakeWhileWaiting, "takes at each leader for which a long poll waits", "queues", 1, 300),
         DeliberateBreak.Engine(DeliverAborted, "delivers the records of aborted transactions", "queues", 1, 300),
         DeliberateBreak.Engine(TakeChildEarly, "takes from a split's child before its parent is finished", "queues", 1, 300),
+        DeliberateBreak.Engine(ExpireScheduled, "lets a record expire before it is due", "distant schedule", 1, 10),
+        DeliberateBreak.Engine(QueuesAfterFlush, "exports the queues after a checkpoint's uploads", "restored queue", 1, 10),
     ];
 }

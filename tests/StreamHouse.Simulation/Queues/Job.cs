@@ -34,6 +34,13 @@ internal sealed class Job(int number, string? key)
     /// <summary>Whether a worker has sent this verdict, and it may have taken effect.</summary>
     public bool MayHave(AcknowledgeType verdict) => Deliveries.Exists(delivery => delivery.Verdict == verdict && !delivery.IsRefused);
 
+    /// <summary>Lets the record begin anew, as after a reset.</summary>
+    public void Forget()
+    {
+        Deliveries.Clear();
+        AcceptedAt = null;
+    }
+
     public override string ToString() => $"record {Number} (key {Key ?? "none"}, at {Place?.Partition}/{Place?.Offset})";
 }
 

@@ -1,9 +1,11 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Queues;
+using StreamHouse.Contracts.Recovery;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Simulation.Clusters.Machines;
 using StreamHouse.Simulation.Quorums;
+using StreamHouse.Simulation.Recovery;
 using StreamHouse.Simulation.Scenarios;
 using StreamHouse.Simulation.World.Nodes;
 
@@ -25,6 +27,7 @@ internal sealed class QueueIncident(string name, Func<QueueRun, Task> play) : Sc
         OnServer("queue starts", StartAnewAsync),
         OnServer("distant schedule", ScheduleAsync),
         new QueueIncident("shortened queue", ShortenAsync),
+        new QueueIncident("restored queue", RestoreAsync),
     ];
 
     public override string Name => name;
@@ -162,8 +165,7 @@ internal sealed class QueueIncident(string name, Func<QueueRun, Task> play) : Sc
         await q.HandleAsync();
 
         await q.DoAsync(b => b.Queues.ResetAsync(QueueRun.Group, q.Topic.Id, new Dictionary<int, long> { [0] = 0 }, default));
-        q.Model.Jobs[0].Deliveries.Clear();
-        q.Model.Jobs[0].AcceptedAt = null;
+        q.Model.Jobs[0].Forget();
         await q.HandleAsync();
 
         await q.DoAsync(b => b.Queues.DeleteAsync(QueueRun.Group, q.Topic.Id, default));
@@ -172,7 +174,7 @@ internal sealed class QueueIncident(string name, Func<QueueRun, Task> play) : Sc
         await q.CreateAsync("latest");
     }
 
-    // The wall clock jumps past a record's time, and is corrected.
+    // The wall clock jumps past a record's time, and is corrected. Then the record outlives the topic's retention.
     private static async Task ScheduleAsync(QueueRun q)
     {
         await q.SetAsync((QueueRules.DelayMaxName, 60_000));
@@ -180,6 +182,28 @@ internal sealed class QueueIncident(string name, Func<QueueRun, Task> play) : Sc
         await q.SendAsync(dueInSeconds: 40);
         q.World.Nodes[0].Process.Clock.Skew = TimeSpan.FromDays(7);
         await q.TryTakeAsync(waitSeconds: 1);
+        q.Run.Heal();
+        await q.DoAsync(b => b.TopicAdmin.SetConfigAsync(q.Topic.Id, q.Topic.Config.With("retention.ms", "5000"), default));
+    }
+
+    // A worker writes the next record before it accepts one. That chain must continue after the restore of a checkpoint.
+    private static async Task RestoreAsync(QueueRun q)
+    {
+        using RecoverySite site = new(q.World, Durability.Local);
+        await q.PrepareAsync(1, Durability.Local);
+        await q.CreateAsync();
+        await q.SendAsync();
+        Task<CheckpointEntry> checkpoint = q.AskAsync(b => b.Recovery!.CreateCheckpointAsync(default));
+        while (!checkpoint.IsCompleted)
+        {
+            Delivery input = await q.TakeAsync();
+            await q.SendAsync();
+            await q.Client.SettleAsync(input, AcknowledgeType.Accept);
+        }
+        BranchRequest restore = new(BranchKind.Restore, q.Topic.Name, q.Topic.Name) { At = (await checkpoint).TakenAt };
+        await q.AskAsync(b => b.Recovery!.BranchAsync(restore, default));
+        q.Model.Jobs.ForEach(job => job.Forget());
+        Require(await q.TryTakeAsync(waitSeconds: 10) is not null, "The restored queue skips a record whose output is missing.");
     }
 
     // Two replicas are lost with a finished record. After the recovery, a new record gets its offset.

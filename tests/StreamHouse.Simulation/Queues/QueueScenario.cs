@@ -22,14 +22,14 @@ internal sealed class QueueScenario : Scenario
             Splits = new() { QuietTime = TimeSpan.FromSeconds(0.5), AcceptTimeMax = TimeSpan.FromSeconds(2) },
         };
         int kind = run.Random.Next(100);
-        using SimCluster? cluster = kind < 2 ? new(run.Kernel, new(3, 3)) : null;
-        using QuorumFleet? fleet = kind is >= 2 and < 10 ? new(run) { Tick = TimeSpan.FromMilliseconds(100) } : null;
+        using SimCluster? cluster = kind < 1 ? new(run.Kernel, new(3, 3)) : null;
+        using QuorumFleet? fleet = kind is >= 1 and < 7 ? new(run) { Tick = TimeSpan.FromMilliseconds(100) } : null;
         await (cluster is not null ? RaftEngines.StartAsync(run, cluster, 3)
-            : fleet?.StartAsync(3) ?? (kind < 50 ? SingleNode.StartAsync(run) : SharedCluster.StartAsync(run, 2, kind < 80 ? 0 : 1 + (kind % 2))));
-        TimeSpan length = TimeSpan.FromSeconds(run.Random.Between(5, kind < 10 ? 8 : 15));
+            : fleet?.StartAsync(3) ?? (kind < 55 ? SingleNode.StartAsync(run) : SharedCluster.StartAsync(run, 2, kind < 85 ? 0 : 1 + (kind % 2))));
+        TimeSpan length = TimeSpan.FromSeconds(run.Random.Between(5, kind < 7 ? 8 : 12));
         QueueRun queue = new(run);
         QueueWorkload workload = new(queue, length);
-        await workload.PrepareAsync(kind switch { < 10 => Durability.Quorum, < 42 => Durability.Local, _ => Durability.Object });
+        await workload.PrepareAsync(kind switch { < 7 => Durability.Quorum, < 48 => Durability.Local, _ => Durability.Object });
 
         SimRandom random = run.Random.Fork();
         List<Fault> faults = cluster is not null ? new NodeFaults(cluster, length, mayLose: _ => false).Draw(random)

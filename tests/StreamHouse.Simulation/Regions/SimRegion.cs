@@ -46,6 +46,9 @@ internal sealed class SimRegion : IDisposable
     /// <summary>Whether it writes checkpoints, which branches need.</summary>
     public bool HasCheckpoints { get; init; }
 
+    /// <summary>Whether its list of groups includes queues. That takes a further read, which would change the course of all other runs.</summary>
+    public bool HasQueues { get; init; }
+
     /// <summary>Whether ended servers stay down.</summary>
     public bool IsDead { get; set; }
 

@@ -53,7 +53,21 @@ internal sealed class SimRemoteLog(SimNetwork network, SimProcess process, SimRe
         ct);
 
     public Task<IReadOnlyList<RemoteGroup>?> ListGroupsAsync(CancellationToken ct) => Any().CallAsync<IReadOnlyList<RemoteGroup>?>(
-        async b => [.. (await b.Engine.Parts.GroupStore.ListGroupsAsync(default)).Select(g => new RemoteGroup(g.Group))], ct);
+        async b =>
+        [
+            .. (await b.Engine.Parts.GroupStore.ListGroupsAsync(default)).Select(g => new RemoteGroup(g.Group)),
+            .. (source.HasQueues ? await b.Queues.ListAsync(null, null, default) : []).Select(q => new RemoteGroup(q.Group, IsShared: true)),
+        ],
+        ct);
+
+    public Task<IReadOnlyList<RemoteCommit>?> ReadQueueStartsAsync(string group, CancellationToken ct) =>
+        Any().CallAsync<IReadOnlyList<RemoteCommit>?>(
+            async b =>
+            [
+                .. (await b.Queues.ListAsync(group, null, default))
+                    .SelectMany(q => q.Partitions.Select(p => new RemoteCommit(new(q.Topic.Name, p.Partition), p.StartOffset, null))),
+            ],
+            ct);
 
     public Task<IReadOnlyList<RemoteCommit>> ReadCommitsAsync(string group, IReadOnlyList<RemotePartition>? partitions, CancellationToken ct) =>
         Any().CallAsync<IReadOnlyList<RemoteCommit>>(
