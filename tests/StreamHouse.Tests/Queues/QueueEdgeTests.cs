@@ -1,0 +1,162 @@
+using StreamHouse.Broker;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Queues;
+using StreamHouse.Kafka.Messages;
+using StreamHouse.Records;
+using StreamHouse.Records.Partitioning;
+using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.KafkaListening;
+using StreamHouse.Tests.Support;
+using static StreamHouse.Contracts.Queues.AcknowledgeType;
+
+namespace StreamHouse.Tests.Queues;
+
+/// <summary>Queues at their limits, and after changes of their settings.</summary>
+public sealed class QueueEdgeTests
+{
+    private static BrokerOptions LittleMemory => EngineRig.Options with { Queues = new() { StateBytesMax = 65_536 } };
+
+    [Fact]
+    public void Dead_records_leave_room_for_open_ones() => QueueRig.Run("streamhouse.delay.max.ms=86400000", async q =>
+    {
+        for (int round = 0; round < 3; round++)
+        {
+            await q.SendAsync(string.Join(' ', Enumerable.Repeat("a", 1000)));
+            List<Delivery> taken = await q.TakeAsync(max: 1000);
+            await q.SettleAsync(Accept, taken.Where(d => d.Offset % 2 == 0));
+            await q.SettleAsync(Reject, taken.Where(d => d.Offset % 2 == 1));
+        }
+        await q.SendAsync(string.Join(' ', Enumerable.Range(0, 70).Select(i => $"later@{q.NowMs + 3_600_000 + i}")));
+        await q.SendAsync("now");
+
+        await q.ExpectAsync("now", waitMs: 20_000);
+    }, LittleMemory);
+
+    [Fact]
+    public void Schedules_that_are_switched_on_cover_the_rest_of_a_batch() => QueueRig.Run("", async q =>
+    {
+        await q.SendAsync($"a b@{q.NowMs + 50_000}");
+        await q.ExpectAsync("a", max: 1);
+
+        await q.SetAsync("streamhouse.delay.max.ms=60000");
+
+        await q.ExpectAsync("");
+    });
+
+    [Fact]
+    public void Waiting_record_is_delivered_after_schedules_are_switched_off() => QueueRig.Run("streamhouse.delay.max.ms=60000", async q =>
+    {
+        await q.ConfigureAsync("t", "retention.ms", "20000");
+        await q.SendAsync($"a@{q.NowMs + 50_000}");
+        await q.Engine.TierAsync(q.Topic);
+        await q.ExpectAsync("");
+
+        await q.SetAsync("streamhouse.delay.max.ms=0");
+
+        await q.ExpectAsync("a", waitMs: 60_000);
+    }, EngineRig.Options with { Lifecycle = new() { RetentionInterval = TimeSpan.FromSeconds(1) } });
+
+    [Fact]
+    public void Compacted_target_gets_its_letter_or_the_queue_warns() => QueueRig.Run("errors.deadletterqueue.topic.name=dead", async q =>
+    {
+        await q.ConfigureAsync("dead", "cleanup.policy", "compact");
+        await q.SendAsync("a");
+        await q.SettleAsync(Reject, await q.ExpectAsync("a"));
+
+        await OneThread.PassAsync(20_000);
+
+        (await q.DescribeAsync() is { Counts.Dead: 1 } or { Warnings.Count: > 0 }).ShouldBeTrue();
+    });
+
+    [Fact]
+    public void Redriven_record_does_not_stop_the_child_of_a_split_after_a_restart() => QueueRig.Run("streamhouse.order=key", async q =>
+    {
+        char key = "abcdefgh".First(letter => KeyPartitioner.PartitionOf([(byte)letter], 2) == 1);
+        await q.SendAsync("x");
+        await q.SettleAsync(Reject, await q.ExpectAsync("x"));
+        await q.Engine.Broker.Splits.SplitAsync(q.Topic.Id, KeyHash.Murmur2, dryRun: false, Ct);
+        await OneThread.UntilAsync(() => q.Topic.Splits is { IsSplitting: false });
+        await q.SendAsync($"{key}1 {key}2", partition: 1);
+        await q.SettleAsync(Accept, await q.ExpectAsync($"{key}1", waitMs: 2000));
+        await q.Queues.RedriveAsync("g", new(q.Topic.Id, 0), 0, 0, Ct);
+        (await q.Queues.TakeAsync(q.Request() with { Partitions = [new(q.Topic.Id, 0)] }, Ct)).Dispose();
+
+        await q.Engine.RestartAsync();
+
+        await q.ExpectAsync($"{key}2", waitMs: 10_000);
+    });
+
+    [Fact]
+    public void Reset_beyond_the_end_means_the_same_after_a_restart() => QueueRig.Run("", async q =>
+    {
+        await q.SendAsync("a");
+        await q.Queues.ResetAsync("g", q.Topic.Id, new Dictionary<int, long> { [0] = 3 }, Ct);
+        long start = (await q.DescribeAsync()).Partitions[0].StartOffset;
+
+        await q.Engine.RestartAsync();
+        await q.SendAsync("b c d");
+
+        (await q.TakeAsync())[0].Offset.ShouldBe(start);
+    });
+
+    [Fact]
+    public void Record_with_a_future_timestamp_is_delivered_or_dead_but_does_not_expire() => QueueRig.Run("streamhouse.delay.max.ms=10000", async q =>
+    {
+        await q.ConfigureAsync("t", "retention.ms", "5000");
+        long due = q.NowMs + 50_000;
+        using RecordBatchBuilder batch = new();
+        byte[] value = [(byte)'a'];
+        batch.Add(due, value, value, [RecordHeader.FromText("streamhouse.deliver-at", $"{due}")]);
+        (await q.Engine.Append(q.Topic, batch.Build(new()).ToArray(), 0)).Error.ShouldBe(BrokerErrorCode.None);
+        await q.Engine.TierAsync(q.Topic);
+
+        await q.SettleAsync(Accept, await q.TakeAsync(waitMs: 60_000));
+
+        (await q.DescribeAsync()).Counts.Expired.ShouldBe(0);
+    }, EngineRig.Options with { Lifecycle = new() { RetentionInterval = TimeSpan.FromSeconds(1) } });
+
+    [Fact]
+    public void Acknowledgement_does_not_wait_for_the_memory_of_its_take() => QueueRig.Run("", async q =>
+    {
+        await q.SendAsync("a");
+        Delivery held = (await q.ExpectAsync("a"))[0];
+        await OneThread.PassAsync(20_000);
+        Settlement accept = new(new(q.Topic.Id, 0), held.Holder, SettlementKind.Receipt, [new(0, 0, Accept)]);
+
+        using TakeResult result = await q.Queues.TakeAsync(
+            q.Request(waitMs: 20_000) with { Settlements = [accept], Budget = new SpentBudget(q.Engine.Broker.Clock) }, Ct);
+
+        result.Settled[0].ShouldBe(BrokerErrorCode.None);
+    });
+
+    [Fact]
+    public async Task Closed_session_releases_the_records_of_a_forgotten_partition()
+    {
+        await using ListenerRig rig = await ListenerRig.StartAsync();
+        QueueRig q = await QueueRig.CreateAsync(rig.Engine, "");
+        await q.SendAsync("a");
+        (RawClient client, ShareFetchRequest fetch) = (await rig.ConnectAsync(), RawClient.ShareFetchOf(q.Topic.Id.Value));
+        (await client.FetchAsync(fetch)).Responses[0].Partitions[0].AcquiredRecords.ShouldHaveSingleItem();
+        (fetch.ShareSessionEpoch, fetch.Topics, fetch.ForgottenTopicsData) = (1, [], [new() { TopicId = q.Topic.Id.Value, Partitions = [0] }]);
+        await client.FetchAsync(fetch);
+
+        (fetch.ShareSessionEpoch, fetch.ForgottenTopicsData) = (-1, []);
+        await client.FetchAsync(fetch);
+
+        (await q.DescribeAsync()).Counts.Held.ShouldBe(0);
+    }
+
+    private sealed class SpentBudget(TimeProvider clock) : IFetchBudget
+    {
+        public async ValueTask<int> ReserveAsync(int bytesMax, TimeSpan wait, CancellationToken ct)
+        {
+            await Task.Delay(wait, clock, ct);
+            return 0;
+        }
+
+        public void Release(long bytes)
+        {
+        }
+    }
+}
