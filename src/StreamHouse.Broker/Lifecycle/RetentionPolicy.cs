@@ -54,7 +54,7 @@ internal static class RetentionPolicy
     public static bool IsExpired(SegmentRow segment, TopicConfig config, DateTimeOffset now, long extraAgeMs = 0)
     {
         long nowMs = now.ToUnixTimeMilliseconds();
-        long written = segment.MaxTimestamp >= 0 && segment.MaxTimestamp <= nowMs
+        long written = segment.MaxTimestamp >= 0 && (segment.MaxTimestamp <= nowMs || extraAgeMs > 0)
             ? segment.MaxTimestamp : segment.CommittedAt.ToUnixTimeMilliseconds();
         long ageMax = AgeMax(config);
         return ageMax >= 0 && nowMs - written - extraAgeMs > ageMax;

@@ -12,7 +12,7 @@ public interface IQueueStore
 
     /// <summary>Reads a partition's state for its leader, and raises the version, so that no earlier leader can write.</summary>
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.NotLeader"/> or <see cref="BrokerErrorCode.UnknownQueue"/>.</exception>
-    Task<LoadedQueue> LoadQueueAsync(QueueClaim claim, CancellationToken ct);
+    Task<QueueLoad> LoadQueueAsync(QueueClaim claim, CancellationToken ct);
 
     /// <summary>Stores each write whose version is still that of its row, and raises that version by one. Returns which were stored.</summary>
     Task<IReadOnlyList<bool>> WriteQueuesAsync(IReadOnlyList<QueueWrite> writes, CancellationToken ct);
@@ -52,7 +52,7 @@ public sealed record QueueWrite(QueueRow Row, IReadOnlyList<StoredPage> Pages);
 public sealed record QueueClaim(string Group, TopicPartition Partition, long Epoch, Guid Holder, long NewVersion);
 
 /// <summary>A partition's state. Its leader must know the settings of <paramref name="ClusterVersion"/> before it uses the state.</summary>
-public sealed record LoadedQueue(QueueRow Row, IReadOnlyList<StoredPage> Pages, long ClusterVersion);
+public sealed record QueueLoad(QueueRow Row, IReadOnlyList<StoredPage> Pages, long ClusterVersion);
 
 /// <summary>Where the partitions of a queue begin.</summary>
 /// <param name="Group">The group's stored id.</param>

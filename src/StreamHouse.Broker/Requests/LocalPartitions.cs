@@ -112,7 +112,7 @@ internal sealed class LocalPartitions(
         followerReads?.FindFollowed(partition) is null
             ? ListProducersAsync(partition, ct) : StorageFaults.TranslateAsync(() => followerReads.Tails.ListProducersAsync(partition, _peers!, ct));
 
-    public Task<long> DeleteRecordsAsync(TopicPartition partition, long offset, CancellationToken ct) => StorageFaults.TranslateAsync(() =>
+    public Task<long> DeleteRecordsAsync(TopicPartition partition, long offset, CancellationToken ct) => StorageFaults.TranslateAsync(async () =>
     {
         PartitionWriter writer = RequireLed(partition);
         if (writer.Gate.IsCopying || writer.Config.Merge != MergeKind.None)
@@ -121,7 +121,13 @@ internal sealed class LocalPartitions(
                 ? $"'{writer.Topic}' is a mirror. Trim its source, and it follows."
                 : $"'{writer.Topic}' is active-active, so it cannot be trimmed. The regions would differ.");
         }
-        return _logStarts.AdvanceAsync(writer, uploaderOf(writer), offset, ct);
+
+        // A deposed leader does not know the end of the log, and would refuse a valid offset.
+        if (offset > writer.Describe().HighWatermark)
+        {
+            await linearizable.ConfirmAsync(writer, ct);
+        }
+        return await _logStarts.AdvanceAsync(writer, uploaderOf(writer), offset, ct);
     });
 
     /// <summary>Uploads what a partition has now. See <see cref="SegmentUploader.FlushAsync"/>.</summary>

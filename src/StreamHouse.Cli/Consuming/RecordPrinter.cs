@@ -226,6 +226,10 @@ internal sealed class RecordPrinter(
     {
         if (_buffer.WrittenCount > 0)
         {
+            if (terminal.IsOutputClosed())
+            {
+                throw new OutputClosedException(new IOException("Broken pipe"));
+            }
             terminal.Output.Write(_buffer.WrittenSpan);
             terminal.Output.Flush();
             _buffer.ResetWrittenCount();

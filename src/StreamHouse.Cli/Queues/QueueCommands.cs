@@ -84,8 +84,13 @@ internal sealed class QueueCommands(GlobalOptions globals, Terminal terminal)
         {
             IReadOnlyList<ReceivedRecord> records = await client.Queues.ReceiveAsync(
                 topic, group, parse.GetValue(max) ?? 1, parse.GetValue(wait) ?? TimeSpan.Zero, parse.GetValue(duration), ct);
-            await QueueOutput.WriteRecordsAsync(terminal, parse.GetValue(output), client.Schemas, records, ct);
             string[] receipts = [.. records.Select(record => record.Receipt)];
+            if (terminal.IsOutputClosed())
+            {
+                await client.Queues.ReleaseAsync(topic, group, receipts, TimeSpan.Zero, ct);
+                throw new CommandException(ExitCode.Failure, "Nothing reads the output, so the records were released.");
+            }
+            await QueueOutput.WriteRecordsAsync(terminal, parse.GetValue(output), client.Schemas, records, ct);
             IReadOnlyList<ReceiptResult> results = parse.GetValue(then) switch
             {
                 "hold" => [],

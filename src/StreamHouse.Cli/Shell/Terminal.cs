@@ -12,6 +12,9 @@ internal sealed class Terminal
     /// <summary>Standard output, for results. A write throws <see cref="OutputClosedException"/> if the reader has closed it.</summary>
     public required Stream Output { get; set; }
 
+    /// <summary>Whether the reader of <see cref="Output"/> is gone. Commands ask before they print records that then count as read.</summary>
+    public Func<bool> IsOutputClosed { get; init; } = static () => false;
+
     /// <summary>Standard error, for messages and progress.</summary>
     public required TextWriter Error { get; init => (field, OwnText) = (new MessageWriter(value), value); }
 
@@ -47,6 +50,7 @@ internal sealed class Terminal
     {
         Input = Console.OpenStandardInput(),
         Output = new GuardedOutput(Console.OpenStandardOutput()),
+        IsOutputClosed = OutputPipe.IsClosed,
         Error = Console.Error,
         IsInputInteractive = !Console.IsInputRedirected,
         IsOutputInteractive = !Console.IsOutputRedirected,

@@ -101,6 +101,10 @@ public sealed class QueueRules(IReadOnlyDictionary<string, string> values)
     /// <summary>The longest wait that a release can name.</summary>
     public TimeSpan ReleaseDelayMax => TimeSpan.FromMilliseconds(Math.Max(DelayMaxMs, TimeSpan.MillisecondsPerDay));
 
+    /// <summary>Returns a group's rules. It reuses the known ones if the settings are the same.</summary>
+    public static QueueRules Of(GroupSettings settings, string group, QueueRules? known) =>
+        settings.Of(group) is var present && ReferenceEquals(present, known?.Values) ? known : new QueueRules(present);
+
     /// <summary>The wait in ms after a record's delivery with this number has failed.</summary>
     public long BackoffAfter(int deliveries) => Math.Max(BackoffMs, Math.Min(BackoffMaxMs, BackoffMs << Math.Clamp(deliveries - 1, 0, 30)));
 

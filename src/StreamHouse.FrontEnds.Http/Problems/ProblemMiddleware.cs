@@ -27,7 +27,8 @@ internal sealed partial class ProblemMiddleware(RequestDelegate next, ILoggerFac
             await next(context);
             problem = OfStatus(context);
         }
-        catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
+        catch (Exception e) when (context.RequestAborted.IsCancellationRequested
+            && e is OperationCanceledException or BrokerException { Code: BrokerErrorCode.ShuttingDown })
         {
             context.Response.StatusCode = ClientClosedRequest; // the client is gone; the status is for access logs
             return;

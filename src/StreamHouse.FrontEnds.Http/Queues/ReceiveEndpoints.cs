@@ -74,7 +74,7 @@ internal static class ReceiveEndpoints
         TimeSpan? time = (type, body.Delay, body.Lock) switch
         {
             (_, null, null) => null,
-            (AcknowledgeType.Release, { } delay, null) => Arguments.Duration("delay", delay, TimeSpan.FromDays(366)),
+            (AcknowledgeType.Release, { } delay, null) => WithUnit("delay", delay, TimeSpan.FromDays(366)),
             (AcknowledgeType.Renew, null, { } duration) => LockOf(duration),
             _ => throw Arguments.Invalid("Only a release takes 'delay', and only a renewal takes 'lock'."),
         };
@@ -91,5 +91,11 @@ internal static class ReceiveEndpoints
     private static ReceiptOutcome OutcomeOf(string receipt, ReceiptFailure? failure) => failure is null ? new(receipt, Ok: true)
         : new(AuditEvent.Shorten(receipt, EchoedCharsMax), Ok: false, new($"{failure.Code}", failure.Message, failure.Code.IsRetriable()));
 
-    private static TimeSpan? LockOf(string? text) => text is null ? null : Arguments.Duration("lock", text, QueueRules.LockMax);
+    private static TimeSpan? LockOf(string? text) => text is null ? null : WithUnit("lock", text, QueueRules.LockMax);
+
+    // Other queues count seconds. As milliseconds, such a number would use up a record's deliveries at once.
+    private static TimeSpan WithUnit(string name, string text, TimeSpan max) =>
+        Arguments.Duration(name, text, max) is var time && (time == TimeSpan.Zero || text.Any(c => char.IsLetter(c) || c == ':'))
+            ? time
+            : throw Arguments.Invalid($"'{name}' needs a unit, as in 30s.");
 }

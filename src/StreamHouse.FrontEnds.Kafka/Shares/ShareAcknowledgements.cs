@@ -23,7 +23,7 @@ internal sealed class ShareAcknowledgements(IBroker broker, Caller caller, Share
     public Dictionary<TopicPartition, PartFailure> Outcomes { get; } = [];
 
     /// <summary>The duration of the group's locks.</summary>
-    public int LockMs => (int)new QueueRules(broker.Cluster.Settings.Groups.Of(session.Group)).Lock.TotalMilliseconds;
+    public int LockMs => (int)(session.Rules = QueueRules.Of(broker.Cluster.Settings.Groups, session.Group, session.Rules)).Lock.TotalMilliseconds;
 
     /// <summary>Adds the request's partitions. The ranges of a partition that is named twice succeed or fail together.</summary>
     public void Add(IEnumerable<(TopicPartition Key, IEnumerable<AcknowledgedRange> Ranges)> partitions)

@@ -93,6 +93,10 @@ internal sealed class ShareFetchHandler(IBroker broker, ShareSessions sessions, 
             var wait = TimeSpan.FromMilliseconds(request.MinBytes > 0 ? Math.Clamp(request.MaxWaitMs, 0, options.FetchWaitMax.TotalMilliseconds) : 0);
             answer.Taken = await broker.Queues.TakeAsync(
                 new(session.Group, wanted, terms, wait) { Settlements = acks.Settlements, FindsLeaders = true, Budget = memory }, call.Client.Ending);
+            foreach (TakenRecords taken in answer.Taken.Partitions)
+            {
+                _ = taken.Ranges.Count > 0 && session.TakenFrom.TryAdd(taken.Partition, true);
+            }
 
             // The client may have lost a right while it waited.
             call.Caller.Demand(RightTo.UseQueue, session.Group);

@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Kafka.Clients;
 using StreamHouse.Kafka;
@@ -11,6 +13,8 @@ internal sealed class ShareSession(string group, string member)
     public const int OpenEpoch = 0;
     public const int CloseEpoch = -1;
 
+    private HashSet<TopicPartition> _keys = [];
+
     public string Group => group;
 
     public string Member => member;
@@ -22,7 +26,13 @@ internal sealed class ShareSession(string group, string member)
     public int Epoch { get; set; }
 
     /// <summary>A change replaces the array, so a request can use it without the lock.</summary>
-    public SharePartition[] Partitions { get; set; } = [];
+    public SharePartition[] Partitions { get; set => (field, _keys) = (value, [.. value.Select(static p => p.Key)]); } = [];
+
+    /// <summary>The partitions that have given it records, also forgotten ones. The values mean nothing.</summary>
+    public ConcurrentDictionary<TopicPartition, bool> TakenFrom { get; } = new(concurrencyLevel: 1, capacity: 1);
+
+    /// <summary>The group's rules at the last request.</summary>
+    public QueueRules? Rules { get; set; }
 
     /// <summary>The connection that has opened the session. Null once the session has ended.</summary>
     public KafkaClient? Owner { get; set; }
@@ -31,6 +41,8 @@ internal sealed class ShareSession(string group, string member)
 
     /// <summary>The number of requests in progress.</summary>
     public int Requests { get; set; }
+
+    public bool Has(TopicPartition partition) => _keys.Contains(partition);
 }
 
 /// <summary>A partition of a share session.</summary>

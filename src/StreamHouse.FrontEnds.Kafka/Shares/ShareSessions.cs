@@ -48,7 +48,7 @@ internal sealed class ShareSessions(IBroker broker, int sessionsMax)
             {
                 throw new PartRefusedException(KafkaErrorCode.InvalidShareSessionEpoch, $"The session expects epoch {session.Epoch}, not {epoch}.");
             }
-            else if (added.Length + forgotten.Length > 0)
+            else if (forgotten.Length > 0 || !Array.TrueForAll(added, session.Has))
             {
                 Change(session, session.Partitions, added, forgotten);
             }
@@ -122,8 +122,7 @@ internal sealed class ShareSessions(IBroker broker, int sessionsMax)
         SettlementKind kind = session.Epoch == ShareSession.CloseEpoch ? SettlementKind.Closed : SettlementKind.Disconnected;
 
         // After an error, the member may hold records through another server, or may lack the right to release any.
-        Settlement[] all =
-            [.. session.Partitions.Where(p => p.LastError == KafkaErrorCode.None).Select(p => new Settlement(p.Key, session.Holder, kind, []))];
+        Settlement[] all = [.. session.TakenFrom.Keys.Select(partition => new Settlement(partition, session.Holder, kind, []))];
 
         // If this fails, the records return when their locks expire.
         Task released = broker.Queues.SettleAsync(session.Group, all, CancellationToken.None);

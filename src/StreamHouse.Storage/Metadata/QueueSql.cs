@@ -29,7 +29,7 @@ internal static class QueueSql
         (_, { } id) => session.Query($"{Rows} WHERE {OneQueue} {InOrder}", Map, ("@group", group), ("@topic", id.Value)),
     };
 
-    public static LoadedQueue Load(SqlSession session, QueueClaim claim)
+    public static QueueLoad Load(SqlSession session, QueueClaim claim)
     {
         (string, object?)[] key = [("@group", claim.Group), ("@topic", claim.Partition.Topic.Value), ("@partition", claim.Partition.Partition)];
         if (!session.LockShared(
@@ -50,7 +50,7 @@ internal static class QueueSql
         }
         List<StoredPage> pages = session.Query(
             $"SELECT page, ranges FROM queue_pages WHERE {OnePartition} ORDER BY page", static row => new StoredPage(row.Long(0), row.Bytes(1)), key);
-        return new LoadedQueue(found, pages, session.Scalar("SELECT version FROM membership")!.Value);
+        return new QueueLoad(found, pages, session.Scalar("SELECT version FROM membership")!.Value);
     }
 
     public static bool[] Write(SqlSession session, IReadOnlyList<QueueWrite> writes)
@@ -77,7 +77,8 @@ internal static class QueueSql
                 QueueRow row = writes[i].Row;
                 BindKey(row, values);
                 (values[3], values[4], values[5], values[6]) = (row.Version, row.Epoch, row.Cursor, row.StartOffset);
-                (values[7], values[8], values[9], values[10], values[11], values[12]) = row.Counts;
+                (values[7], values[8], values[9]) = (row.Counts.Ready, row.Counts.Held, row.Counts.Waiting);
+                (values[10], values[11], values[12]) = (row.Counts.Rejected, row.Counts.Dead, row.Counts.Expired);
                 values[13] = row.IsFull ? 1 : 0;
             });
         Array.Sort(order, stored);
@@ -101,7 +102,8 @@ internal static class QueueSql
                 (values[2], values[3]) = start;
             });
 
-    public static BrokerException Unknown() => new(BrokerErrorCode.UnknownQueue, "The group has no queue of this topic. Create the queue first.");
+    public static BrokerException Unknown() =>
+        new(BrokerErrorCode.UnknownQueue, "The group has no queue of this topic. Check both names with 'streamctl queue list', or create it.");
 
     private static void WritePages(SqlSession session, List<(QueueRow Row, StoredPage Page)> pages)
     {
@@ -122,7 +124,7 @@ internal static class QueueSql
             static (one, values) =>
             {
                 BindKey(one.Row, values);
-                (values[3], values[4]) = one.Page;
+                (values[3], values[4]) = (one.Page.Number, one.Page.Ranges);
             });
     }
 

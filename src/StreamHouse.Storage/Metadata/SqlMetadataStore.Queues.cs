@@ -10,7 +10,7 @@ public sealed partial class SqlMetadataStore
         _sql.ReadAsync<IReadOnlyList<QueueRow>>(s => QueueSql.List(s, group, topic), ct);
 
     /// <inheritdoc/>
-    public Task<LoadedQueue> LoadQueueAsync(QueueClaim claim, CancellationToken ct) =>
+    public Task<QueueLoad> LoadQueueAsync(QueueClaim claim, CancellationToken ct) =>
         _sql.WriteAsync(s => QueueSql.Load(s, claim), ct);
 
     /// <inheritdoc/>

@@ -108,6 +108,22 @@ public sealed class StreamctlProcessTests
         (await process.StandardOutput.ReadToEndAsync()).ShouldStartWith("0@0\t");
     }
 
+    [Fact]
+    public async Task Records_that_nobody_reads_are_not_finished_and_end_a_following_consumer()
+    {
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
+        await CliRun.RunAsync(server.Grpc, "topic", "create", "t", "-p", "1");
+        await CliRun.RunAsync(server.Grpc, "produce", "t", "job");
+        await CliRun.RunAsync(server.Grpc, "queue", "create", "t", "q");
+        string streamctl = $"'{CliRun.Executable}' --addr {server.Grpc.Authority}";
+        using Process process = Start($"exec > >(true); wait $!; {streamctl} consume t --follow && {streamctl} queue receive t q");
+
+        await process.WaitForExitAsync().WaitAsync(Eventually.Limit);
+
+        (await process.StandardError.ReadToEndAsync()).ShouldContain("the records were released");
+        (await CliRun.RunAsync(server.Grpc, "queue", "receive", "t", "q")).Output.ShouldEndWith("job\n");
+    }
+
     private static Process Start(string script) => Process.Start(new ProcessStartInfo("bash", ["-c", script])
     {
         RedirectStandardOutput = true,

@@ -2,7 +2,6 @@ using System.Globalization;
 using StreamHouse.Broker;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Queues.State;
-using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Queues;

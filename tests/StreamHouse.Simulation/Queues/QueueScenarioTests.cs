@@ -17,6 +17,10 @@ public sealed class QueueScenarioTests
     public void A_queue_keeps_its_promises_under_faults() => SharedRuns.ShouldHoldUpTo("queues", 30);
 
     [Fact]
+    [Full]
+    public void A_deposed_leader_sends_a_trim_beyond_its_records_to_its_successor() => SharedRuns.ShouldHold("queues", 232);
+
+    [Fact]
     public void The_model_finds_a_count_above_the_limit()
     {
         QueueModel model = new(_ => RangeState.Held) { Limit = 2 };

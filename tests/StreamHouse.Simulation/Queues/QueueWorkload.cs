@@ -126,15 +126,7 @@ internal sealed class QueueWorkload(QueueRun queue, TimeSpan length)
         {
             queue.Kernel.Trace.Add("operator", $"trims {partition} through {offset}");
             Model.Trims.Add((partition, offset + 1));
-            try
-            {
-                await queue.AskAsync(b => b.Partitions.DeleteRecordsAsync(new(queue.Topic.Id, partition), offset + 1, default));
-            }
-            catch (BrokerException e) when (e.Code == BrokerErrorCode.OffsetOutOfRange && queue.World.Nodes.Count > 1)
-            {
-                // A deposed leader does not know its successor's records.
-                queue.Kernel.Trace.Add("operator", $"{e.Message}");
-            }
+            await queue.AskAsync(b => b.Partitions.DeleteRecordsAsync(new(queue.Topic.Id, partition), offset + 1, default));
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Text;
+using StreamHouse.Broker;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
@@ -110,7 +111,7 @@ public sealed class ShareGroupTests
         await using ClusterRig rig = await ClusterRig.StartAsync();
         ClusterProcess first = await rig.AddAsync("a");
         await rig.FindCoordinatorAsync("g");
-        IBroker api = (await rig.AddAsync("api", capacity: 0)).Broker;
+        LocalBroker api = (await rig.AddAsync("api", capacity: 0)).Broker;
         int epoch = (await JoinAsync(api, "m")).Epoch;
         TopicPartition shard = api.Groups.ShardOf("g")!.Value;
         CoordinatorLease lease = new(shard, api.Cluster.View!.LeaderOf(shard).Epoch, first.Broker.Server.Incarnation);
@@ -127,7 +128,7 @@ public sealed class ShareGroupTests
     public async Task No_group_is_made_while_an_older_server_runs()
     {
         await using ClusterRig rig = await ClusterRig.StartAsync();
-        IBroker broker = (await rig.AddAsync("a")).Broker;
+        LocalBroker broker = (await rig.AddAsync("a")).Broker;
         await rig.FindCoordinatorAsync("g");
         await rig.Store.RegisterSessionAsync(
             new(Guid.NewGuid(), "old", new Dictionary<string, string>()) { Capacity = 0 }, TimeSpan.FromMinutes(5), Ct);

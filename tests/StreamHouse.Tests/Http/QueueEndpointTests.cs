@@ -61,6 +61,7 @@ public sealed class QueueEndpointTests : HandlerRig
             ("""PUT none {"settings":{"streams.num.standby.replicas":1}}""", 400, "Queues have no setting"),
             ("""PUT none {"settings":{"share.delivery.count.limit":1}}""", 400, "from 2 to 10"),
             ("POST q/receive?max=0", 400, "from 1 to 10000"), ("POST q/receive?lock=2h", 400, "3600 s"), ("POST q/receive?lock=0", 400, "1 ms"),
+            ("POST q/receive?lock=30", 400, "needs a unit"), ("""POST q/release {"receipts":[],"delay":"60"}""", 400, "needs a unit"),
             ("POST q/receive?limit=1", 400, "max, wait, lock"), ("POST q/ack {}", 400, "receipts"),
             ("""POST q/ack {"receipts":[null]}""", 400, "null"), ("""POST q/ack {"receipts":[],"delay":"1s"}""", 400, "Only a release"),
             ("""POST q/reset {"offset":0}""", 400, "Name the partition"), ("""POST q/reset {"partition":0,"offset":1}""", 400, "from 0 to 0"),

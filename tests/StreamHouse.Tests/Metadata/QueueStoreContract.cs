@@ -24,7 +24,7 @@ public abstract class QueueStoreContract : MetadataStoreContract
         (await Store.WriteQueuesAsync([new(second, [new(0, [9])]), new(first, [new(0, [1]), new(1, [2])])], Ct)).ShouldBe([false, true]);
         (await Store.WriteQueuesAsync([new(first with { Version = first.Version + 1 }, [new(0, []), new(1, [3])])], Ct)).ShouldBe([true]);
 
-        LoadedQueue loaded = await LoadAsync(topic, 0);
+        QueueLoad loaded = await LoadAsync(topic, 0);
         loaded.Row.ShouldBe(first with { Version = first.Version + 3 });
         loaded.Pages.Select(page => (page.Number, page.Ranges[0])).ShouldBe([(1L, (byte)3)]);
         (await LoadAsync(topic, 1)).Pages.ShouldBeEmpty();
@@ -87,7 +87,7 @@ public abstract class QueueStoreContract : MetadataStoreContract
         return topic;
     }
 
-    private async Task<LoadedQueue> LoadAsync(TopicId topic, int partition)
+    private async Task<QueueLoad> LoadAsync(TopicId topic, int partition)
     {
         Lease lease = await TakeAsync(new(topic, partition), Me);
         return await Store.LoadQueueAsync(new("g", lease.Partition, lease.Epoch, Me, 1000), Ct);

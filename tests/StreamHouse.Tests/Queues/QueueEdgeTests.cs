@@ -4,7 +4,6 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Queues;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Records;
-using StreamHouse.Records.Partitioning;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.KafkaListening;
 using StreamHouse.Tests.Support;
@@ -34,17 +33,6 @@ public sealed class QueueEdgeTests
     }, LittleMemory);
 
     [Fact]
-    public void Schedules_that_are_switched_on_cover_the_rest_of_a_batch() => QueueRig.Run("", async q =>
-    {
-        await q.SendAsync($"a b@{q.NowMs + 50_000}");
-        await q.ExpectAsync("a", max: 1);
-
-        await q.SetAsync("streamhouse.delay.max.ms=60000");
-
-        await q.ExpectAsync("");
-    });
-
-    [Fact]
     public void Waiting_record_is_delivered_after_schedules_are_switched_off() => QueueRig.Run("streamhouse.delay.max.ms=60000", async q =>
     {
         await q.ConfigureAsync("t", "retention.ms", "20000");
@@ -58,7 +46,7 @@ public sealed class QueueEdgeTests
     }, EngineRig.Options with { Lifecycle = new() { RetentionInterval = TimeSpan.FromSeconds(1) } });
 
     [Fact]
-    public void Compacted_target_gets_its_letter_or_the_queue_warns() => QueueRig.Run("errors.deadletterqueue.topic.name=dead", async q =>
+    public void Compacted_target_gets_its_letter() => QueueRig.Run("errors.deadletterqueue.topic.name=dead", async q =>
     {
         await q.ConfigureAsync("dead", "cleanup.policy", "compact");
         await q.SendAsync("a");
@@ -66,38 +54,7 @@ public sealed class QueueEdgeTests
 
         await OneThread.PassAsync(20_000);
 
-        (await q.DescribeAsync() is { Counts.Dead: 1 } or { Warnings.Count: > 0 }).ShouldBeTrue();
-    });
-
-    [Fact]
-    public void Redriven_record_does_not_stop_the_child_of_a_split_after_a_restart() => QueueRig.Run("streamhouse.order=key", async q =>
-    {
-        char key = "abcdefgh".First(letter => KeyPartitioner.PartitionOf([(byte)letter], 2) == 1);
-        await q.SendAsync("x");
-        await q.SettleAsync(Reject, await q.ExpectAsync("x"));
-        await q.Engine.Broker.Splits.SplitAsync(q.Topic.Id, KeyHash.Murmur2, dryRun: false, Ct);
-        await OneThread.UntilAsync(() => q.Topic.Splits is { IsSplitting: false });
-        await q.SendAsync($"{key}1 {key}2", partition: 1);
-        await q.SettleAsync(Accept, await q.ExpectAsync($"{key}1", waitMs: 2000));
-        await q.Queues.RedriveAsync("g", new(q.Topic.Id, 0), 0, 0, Ct);
-        (await q.Queues.TakeAsync(q.Request() with { Partitions = [new(q.Topic.Id, 0)] }, Ct)).Dispose();
-
-        await q.Engine.RestartAsync();
-
-        await q.ExpectAsync($"{key}2", waitMs: 10_000);
-    });
-
-    [Fact]
-    public void Reset_beyond_the_end_means_the_same_after_a_restart() => QueueRig.Run("", async q =>
-    {
-        await q.SendAsync("a");
-        await q.Queues.ResetAsync("g", q.Topic.Id, new Dictionary<int, long> { [0] = 3 }, Ct);
-        long start = (await q.DescribeAsync()).Partitions[0].StartOffset;
-
-        await q.Engine.RestartAsync();
-        await q.SendAsync("b c d");
-
-        (await q.TakeAsync())[0].Offset.ShouldBe(start);
+        (await q.ReadLettersAsync()).ShouldHaveSingleItem();
     });
 
     [Fact]

@@ -27,8 +27,10 @@ internal sealed partial class QueuePartition
     private bool _isEnlisted;
     private bool _mustWrite;
     private bool _wasFull;
+    private bool _hadSchedules = true;
     private long _resets;
     private long _countedBytes;
+    private long _countedDeadBytes;
     private long _visibleEnd;
     private volatile bool _isClosed;
 
@@ -74,6 +76,11 @@ internal sealed partial class QueuePartition
     {
         PartitionStatus log = Writer.Describe();
         State.Rules = _services.RulesOf(Group, State.Rules);
+        if (_hadSchedules && State.Rules.DelayMaxMs == 0)
+        {
+            State.EndSchedules();
+        }
+        _hadSchedules = State.Rules.DelayMaxMs > 0;
         State.Advance(_services.Now);
         State.ExpireBelow(log.LogStartOffset);
         _visibleEnd = State.Rules.Isolation == IsolationLevel.ReadCommitted ? log.LastStableOffset : log.HighWatermark;
@@ -123,7 +130,7 @@ internal sealed partial class QueuePartition
             Task<BrokerException?> commit = Commit();
             if (!_isClosed)
             {
-                CountBytes(State.Bytes);
+                CountBytes();
                 Rouse();
             }
             if (_nextCommit is not null && !_isEnlisted)
@@ -165,7 +172,7 @@ internal sealed partial class QueuePartition
         lock (_lock)
         {
             Refresh();
-            _mustWrite |= State.Counts != _stored.Counts || IsFull != _stored.IsFull;
+            _mustWrite |= State.Counts != _stored.Counts || IsFull != _stored.IsFull || _countedDeadBytes > _services.DeadBytesMax;
 
             // A promotion may have lowered the row.
             _mustWrite |= State.Cursor > Writer.Describe().HighWatermark && !Writer.Gate.IsCopying;
@@ -183,8 +190,8 @@ internal sealed partial class QueuePartition
                 return null;
             }
             (_commitInFlight, _nextCommit, _isEnlisted, _mustWrite) = (_nextCommit, null, false, false);
-            StoredPage[] pages = State.TakeChanges();
-            CountBytes(State.Bytes);
+            StoredPage[] pages = State.TakeChanges(_services.DeadBytesMax);
+            CountBytes();
             _stored = new(_stored.Group, _stored.Partition, _stored.Version, Writer.Epoch, State.Cursor, State.StartOffset, State.Counts, IsFull);
             if (_stored.IsFull && !_wasFull)
             {
@@ -223,16 +230,18 @@ internal sealed partial class QueuePartition
             _isClosed = true;
             _nextCommit?.SetResult(Superseded());
             _nextCommit = null;
-            CountBytes(0);
+            CountBytes();
             _timer.Dispose();
             _appends?.Wake();
             WakeAll();
         }
     }
 
-    private void CountBytes(long bytes)
+    private void CountBytes()
     {
+        (long bytes, long dead) = _isClosed ? (0, 0) : (State.Bytes, State.Pages.DeadBytes);
+        _services.CountDeadBytes(_countedDeadBytes, dead);
         _services.CountBytes(bytes - _countedBytes);
-        _countedBytes = bytes;
+        (_countedBytes, _countedDeadBytes) = (bytes, dead);
     }
 }

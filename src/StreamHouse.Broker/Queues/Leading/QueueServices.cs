@@ -22,6 +22,8 @@ internal sealed class QueueServices(BrokerPorts ports, QueueOptions options, str
     private readonly long _started = ports.Clock.GetTimestamp();
     private readonly string _prefix = AgentGroupStore.PrefixOf(agentGroup);
     private long _stateBytes;
+    private long _deadBytes;
+    private int _partitionsWithDead;
 
     public IQueueStore Store => ports.Metadata;
 
@@ -45,16 +47,28 @@ internal sealed class QueueServices(BrokerPorts ports, QueueOptions options, str
 
     public long StateBytes => Volatile.Read(ref _stateBytes);
 
+    /// <summary>The memory for one partition's dead ranges. All together may have half of the budget, so that open ones always have room.</summary>
+    public long DeadBytesMax => Volatile.Read(ref _deadBytes) <= options.StateBytesMax / 2
+        ? long.MaxValue
+        : options.StateBytesMax / 2 / Math.Max(1, Volatile.Read(ref _partitionsWithDead));
+
     public string StoredIdOf(string group) => _prefix + group;
 
-    /// <summary>Returns a group's present rules. It reuses the known ones if the settings are the same.</summary>
-    public QueueRules RulesOf(string group, QueueRules? known = null) =>
-        Cluster.Settings.Groups.Of(group) is var values && ReferenceEquals(values, known?.Values) ? known : new QueueRules(values);
+    public QueueRules RulesOf(string group, QueueRules? known = null) => QueueRules.Of(Cluster.Settings.Groups, group, known);
 
     /// <summary>A version for a new row. It is random, so that no late write of a deleted queue fits.</summary>
     public long NewVersion() => (long)(ports.Random.NextDouble() * (1L << 52));
 
     public void CountBytes(long more) => Interlocked.Add(ref _stateBytes, more);
+
+    public void CountDeadBytes(long before, long after)
+    {
+        if (before != after)
+        {
+            Interlocked.Add(ref _deadBytes, after - before);
+            Interlocked.Add(ref _partitionsWithDead, Math.Sign(after) - Math.Sign(before));
+        }
+    }
 
     /// <summary>Whether a partition's cursor must stop. <paramref name="counted"/> is its part of <see cref="StateBytes"/>.</summary>
     public bool IsFull(QueueState state, long counted) => state.Pages.RangesOf(RangeKind.Open) switch

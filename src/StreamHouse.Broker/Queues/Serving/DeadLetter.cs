@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using StreamHouse.Broker.Queues.Leading;
 using StreamHouse.Broker.Queues.State;
 using StreamHouse.Records;
@@ -31,14 +32,14 @@ internal sealed record DeadLetter(long Offset, int Deliveries, RejectCause Cause
         return this with { Key = record.Key.ToArray(), Value = record.Value.ToArray(), Headers = headers, IsCopy = true };
     }
 
-    public void AddTo(RecordBatchBuilder batch, QueuePartition queue, long timestamp)
+    public void AddTo(RecordBatchBuilder batch, QueuePartition queue, long timestamp, bool needsKey)
     {
         RecordHeader[] headers =
         [
             .. Headers, Header("topic", queue.Writer.Topic), Header("partition", queue.Writer.Partition.Partition), Header("offset", Offset),
             Header("group", queue.Group), Header("delivery.count", Deliveries), Header("message", MessageOf(Cause)),
         ];
-        batch.Add(timestamp, Key, Value, headers);
+        batch.Add(timestamp, Key ?? (needsKey ? Encoding.UTF8.GetBytes($"{queue.Writer.Name}/{Offset}") : null), Value, headers);
     }
 
     private static RecordHeader Header(string name, string text) => RecordHeader.FromText(Prefix + name, text);

@@ -195,7 +195,7 @@ internal sealed class DeadLetters(QueueServices services, QueueRoutes routes, Qu
     {
         try
         {
-            await routes.AskLeaderAsync(new QueueCall(queue.Group, [target]) { Letters = Encode(queue, letters) }, ct);
+            await routes.AskLeaderAsync(new QueueCall(queue.Group, [target]) { Letters = Encode(queue, target, letters) }, ct);
             Bury(queue, letters);
         }
         catch (BrokerException e)
@@ -209,11 +209,12 @@ internal sealed class DeadLetters(QueueServices services, QueueRoutes routes, Qu
         }
     }
 
-    private byte[] Encode(QueuePartition queue, DeadLetter[] letters)
+    private byte[] Encode(QueuePartition queue, TopicPartition target, DeadLetter[] letters)
     {
         using RecordBatchBuilder batch = new();
         long now = services.Clock.GetUtcNow().ToUnixTimeMilliseconds();
-        Array.ForEach(letters, letter => letter.AddTo(batch, queue, now));
+        bool needsKeys = services.Topics.Find(target.Topic)?.Config.CleanupPolicy.HasFlag(CleanupPolicy.Compact) == true;
+        Array.ForEach(letters, letter => letter.AddTo(batch, queue, now, needsKeys));
         return batch.SizeBytes <= BatchBytesMax
             ? batch.Build(new RecordBatchOptions()).ToArray()
             : throw new BrokerException(BrokerErrorCode.BatchTooLarge, "The letters are too large for a call between servers.");

@@ -16,7 +16,10 @@ namespace StreamHouse.Broker.Queues.Serving;
 /// <param name="forwards">Whether to take from other servers.</param>
 internal sealed class LongPoll(QueueServices services, QueueRoutes routes, TakeRequest request, bool forwards)
 {
-    private const int BytesMax = 8 << 20;
+    private const int BytesMax = 2 << 20;
+
+    // A take holds its memory until its commit. So one of few records asks for little, and many can share that commit.
+    private const int RecordBytesMax = 128 << 10;
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
 
@@ -72,12 +75,16 @@ internal sealed class LongPoll(QueueServices services, QueueRoutes routes, TakeR
     {
         _taken.Clear();
         _hasPaused = false;
-        int wanted = Math.Clamp(request.Terms.BytesMax, 1, BytesMax);
+        int wanted = (int)Math.Clamp(Math.Min(request.Terms.BytesMax, (long)request.Terms.RecordsMax * RecordBytesMax), 1, BytesMax);
         int reserved = 0;
         try
         {
-            reserved = request.Budget is { } budget ? await budget.ReserveAsync(wanted, Left, ct) : wanted;
-            await (reserved > 0 ? TakeAsync(Math.Min(wanted, reserved)) : Task.CompletedTask);
+            // Settlements must not wait for memory, because their locks run.
+            TimeSpan wait = _hasSettled || _settled.Length == 0 ? Left : TimeSpan.Zero;
+            int granted = request.Budget is { } budget ? await budget.ReserveAsync(wanted, wait, ct) : wanted;
+            reserved = Math.Min(wanted, granted);
+            request.Budget?.Release(granted - reserved);
+            await (reserved > 0 ? TakeAsync(reserved) : Task.CompletedTask);
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
@@ -91,15 +98,15 @@ internal sealed class LongPoll(QueueServices services, QueueRoutes routes, TakeR
     private async Task TakeAsync(int bytesMax)
     {
         (TimeSpan began, long records) = (Elapsed, 0);
-        foreach (IGrouping<ClusterNode?, TopicPartition> led in request.Partitions.GroupBy(LeaderOf))
+        foreach ((ClusterNode? leader, IReadOnlyList<TopicPartition> led) in ByLeader())
         {
-            QueueCall call = new(request.Group, [.. led])
+            QueueCall call = new(request.Group, led)
             {
                 Take = request.Terms with { RecordsMax = (int)(request.Terms.RecordsMax - records), BytesMax = bytesMax - _bytes },
                 HasRecords = records > 0,
             };
-            int[] chosen = _hasSettled ? [] : [.. Enumerable.Range(0, _settled.Length).Where(i => IsFor(i, led.Key))];
-            QueueAnswer answer = await routes.ExchangeAsync(led.Key, call, request.Settlements, chosen, _settled);
+            int[] chosen = _hasSettled ? [] : [.. Enumerable.Range(0, _settled.Length).Where(i => IsFor(i, leader))];
+            QueueAnswer answer = await routes.ExchangeAsync(leader, call, request.Settlements, chosen, _settled);
             foreach (TakenRecords taken in answer.Taken)
             {
                 _taken.Add(Explained(taken));
@@ -113,6 +120,10 @@ internal sealed class LongPoll(QueueServices services, QueueRoutes routes, TakeR
             }
         }
     }
+
+    private (ClusterNode?, IReadOnlyList<TopicPartition>)[] ByLeader() => forwards
+        ? [.. request.Partitions.GroupBy(routes.LeaderOf).Select(static led => (led.Key, (IReadOnlyList<TopicPartition>)[.. led]))]
+        : [(null, request.Partitions)];
 
     private bool IsFor(int settlement, ClusterNode? leader) => _settled[settlement] == BrokerErrorCode.NotLeader
         && routes.LeaderOf(request.Settlements[settlement].Partition)?.Incarnation == leader?.Incarnation;

@@ -36,7 +36,12 @@ internal sealed class QueueRequests(QueueServices services, QueueRoutes routes, 
         if (request.Partitions is { Count: > 1 } all)
         {
             int first = (int)(StableHash.Mix((ulong)Interlocked.Increment(ref _takes)) % (ulong)all.Count);
-            request = request with { Partitions = [.. all.Skip(first), .. all.Take(first)] };
+            var rotated = new TopicPartition[all.Count];
+            for (int i = 0; i < rotated.Length; i++)
+            {
+                rotated[i] = all[(first + i) % all.Count];
+            }
+            request = request with { Partitions = rotated };
         }
         return new LongPoll(services, routes, request, ForwardsAll || !request.FindsLeaders).RunAsync(ct);
     }

@@ -26,6 +26,9 @@ internal sealed class QueuePages
 
     public long Bytes => ((long)(RangesOf(RangeKind.Open) + RangesOf(RangeKind.Dead)) * RangeBytes) + ((long)_pages.Count * PageBytes);
 
+    /// <summary>The part of <see cref="Bytes"/> that dead ranges need.</summary>
+    public long DeadBytes => ((long)RangesOf(RangeKind.Dead) * RangeBytes) + ((long)_having[(int)RangeKind.Dead].Count * PageBytes);
+
     /// <summary>No range becomes due, and no lock ends, before these times.</summary>
     public QueueTime Next => new(_dues.Count > 0 ? _dues.Min.Time : long.MaxValue, _expiries.Count > 0 ? _expiries.Min.Time : long.MaxValue);
 

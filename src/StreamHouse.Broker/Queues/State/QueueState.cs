@@ -72,6 +72,18 @@ internal sealed class QueueState
         Pages.MarkDue(now.Wall);
     }
 
+    /// <summary>Makes the scheduled records due. Without schedules, retention would not wait for them.</summary>
+    public void EndSchedules()
+    {
+        foreach (QueueRange range in Pages.All(RangeKind.Open))
+        {
+            if (range is { State: RangeState.Ready, Deliveries: 0, Time: not 0 })
+            {
+                Pages.Put(range with { Time = 0 }, isChange: false);
+            }
+        }
+    }
+
     /// <summary>Switches key order. Returns false while open ranges lack their hashes.</summary>
     public bool TryOrder(bool isOrdered)
     {
@@ -200,13 +212,14 @@ internal sealed class QueueState
         Cursor = Math.Min(Cursor, end);
     }
 
-    /// <summary>Encodes the pages that have changed since the last call.</summary>
-    public StoredPage[] TakeChanges()
+    /// <summary>Encodes the pages that have changed since the last call. It first forgets the oldest dead ranges beyond the limits.</summary>
+    public StoredPage[] TakeChanges(long deadBytesMax = long.MaxValue)
     {
-        if (Pages.RangesOf(RangeKind.Dead) > DeadRangesMax)
+        if (Pages.RangesOf(RangeKind.Dead) > DeadRangesMax || Pages.DeadBytes > deadBytesMax)
         {
             Pages.TidyChanged();
-            for (QueuePages.Walk oldest = Pages.All(RangeKind.Dead); Pages.RangesOf(RangeKind.Dead) > DeadRangesMax && oldest.MoveNext();)
+            double kept = Math.Min(DeadRangesMax, Pages.RangesOf(RangeKind.Dead) * (double)deadBytesMax / Math.Max(1, Pages.DeadBytes));
+            for (QueuePages.Walk oldest = Pages.All(RangeKind.Dead); Pages.RangesOf(RangeKind.Dead) > kept && oldest.MoveNext();)
             {
                 Finish(oldest.Current);
             }

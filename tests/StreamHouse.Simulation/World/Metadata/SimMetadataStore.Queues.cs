@@ -8,7 +8,7 @@ internal sealed partial class SimMetadataStore
     public Task<IReadOnlyList<QueueRow>> ListQueuesAsync(string? group, TopicId? topic, CancellationToken ct) =>
         CallAsync(nameof(ListQueuesAsync), s => s.ListQueuesAsync(group, topic, ct), ct);
 
-    public Task<LoadedQueue> LoadQueueAsync(QueueClaim claim, CancellationToken ct) =>
+    public Task<QueueLoad> LoadQueueAsync(QueueClaim claim, CancellationToken ct) =>
         CallAsync(nameof(LoadQueueAsync), s => s.LoadQueueAsync(claim, ct), ct);
 
     public Task<IReadOnlyList<bool>> WriteQueuesAsync(IReadOnlyList<QueueWrite> writes, CancellationToken ct) =>
