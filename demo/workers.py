@@ -27,7 +27,7 @@ WORKERS, SLOW, KILLS = 20, 4, 5
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
-def ask(servers: list[str], path: str, body: object = None) -> Any:
+def ask(servers: list[str], path: str, body: object = None) -> dict[str, Any]:
     """Asks any server, until one answers."""
     data = None if body is None else json.dumps(body).encode()
     deadline = time.monotonic() + 60

@@ -116,13 +116,19 @@ internal sealed class ShareSessions(IBroker broker, int sessionsMax)
         _ = EndAsync(session);
     }
 
+    private bool IsLedHere(TopicPartition partition) =>
+        broker.Cluster.View is not { } view || view.LeaderOf(partition).Node?.Incarnation == broker.Server.Incarnation;
+
     private async Task ReleaseAsync(ShareSession session)
     {
         await SharedThread.LeaveAsync();
         SettlementKind kind = session.Epoch == ShareSession.CloseEpoch ? SettlementKind.Closed : SettlementKind.Disconnected;
 
         // After an error, the member may hold records through another server, or may lack the right to release any.
-        Settlement[] all = [.. session.TakenFrom.Keys.Select(partition => new Settlement(partition, session.Holder, kind, []))];
+        // The same holds for a forgotten partition that has moved.
+        IEnumerable<TopicPartition> held = session.Partitions.Where(p => p.LastError == KafkaErrorCode.None).Select(p => p.Key)
+            .Union(session.TakenFrom.Keys.Where(IsLedHere));
+        Settlement[] all = [.. held.Select(partition => new Settlement(partition, session.Holder, kind, []))];
 
         // If this fails, the records return when their locks expire.
         Task released = broker.Queues.SettleAsync(session.Group, all, CancellationToken.None);
