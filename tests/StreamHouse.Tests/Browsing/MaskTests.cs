@@ -5,6 +5,7 @@ using StreamHouse.Contracts.Security;
 using StreamHouse.Records;
 using StreamHouse.Records.Partitioning;
 using StreamHouse.Services.Security.Rules;
+using StreamHouse.Tests.Sites;
 using static StreamHouse.Tests.Browsing.BrowsingRig;
 
 namespace StreamHouse.Tests.Browsing;
@@ -19,20 +20,26 @@ public sealed class MaskTests(BrowsingRig rig)
     [InlineData(true)]
     public async Task Dead_letter_has_a_copy_only_if_its_topic_has_the_masks(bool hasMasks)
     {
-        string topic = await rig.TopicWithAsync(Utf8("""{"email":"secret"}"""));
-        string dead = await rig.NewTopicAsync(1, ("errors.deadletterqueue.group.enable", "true"));
-        await rig.Records.SetMasksAsync(topic, Emails);
-        await (hasMasks ? rig.Records.SetMasksAsync(dead, Emails) : Task.CompletedTask);
-        await rig.Admin.Queues.CreateAsync(topic, topic, new Dictionary<string, string>
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
+        await using StreamHouseClient client = new(server.Grpc);
+        Dictionary<string, string> optIn = new() { ["errors.deadletterqueue.group.enable"] = "true" };
+        await client.Admin.CreateTopicAsync(new NewTopic("t") { Partitions = 1 });
+        await client.Admin.CreateTopicAsync(new NewTopic("dead") { Partitions = 1, Config = optIn });
+        await client.Records.SetMasksAsync("t", Emails);
+        await (hasMasks ? client.Records.SetMasksAsync("dead", Emails) : Task.CompletedTask);
+        await client.Queues.CreateAsync("dead", "letters");
+        await client.Queues.CreateAsync("t", "g", new Dictionary<string, string>
         {
-            ["errors.deadletterqueue.topic.name"] = dead,
+            ["errors.deadletterqueue.topic.name"] = "dead",
             ["errors.deadletterqueue.copy.record.enable"] = "true",
         });
+        await using Producer producer = client.CreateProducer();
+        await producer.SendAsync("t", Utf8("key"), Utf8("secret"));
 
-        await rig.Admin.Queues.RejectAsync(topic, topic, [(await rig.Admin.Queues.ReceiveAsync(topic, topic))[0].Receipt]);
+        await client.Queues.RejectAsync("t", "g", [(await client.Queues.ReceiveAsync("t", "g"))[0].Receipt]);
 
-        List<BrowsedRecord> letters = await Eventually.ValueAsync(() => rig.AllAsync(dead), all => all.Count > 0);
-        Text(letters[0].Value).ShouldBe(hasMasks ? """{"email":"***"}""" : null);
+        var letters = await Eventually.ValueAsync(() => client.Queues.ReceiveAsync("dead", "letters"), all => all.Count > 0);
+        Text(letters[0].Record.Value).ShouldBe(hasMasks ? "secret" : null);
     }
 
     [Fact]

@@ -75,7 +75,7 @@ public sealed class SqliteFileTests : IDisposable
                 "partition_leases.replicas", "partition_leases.replicas_revision", "partition_leases.raft_term", "sessions.knows_quorums",
                 "sessions.holder_id", "sessions.knows_checkpoints", "topics.kept_in", "topics.last_epoch", "topics.origin", "partition_leases.own_from",
                 "partition_leases.gate", "partition_leases.gate_turn", "group_offsets.copied", "sessions.knows_regions",
-                "sessions.knows_elasticity", "sessions.is_cold", "sessions.load_report", "sessions.load_reported_at",
+                "sessions.knows_queues", "sessions.knows_elasticity", "sessions.is_cold", "sessions.load_report", "sessions.load_reported_at",
                 "partition_leases.balanced_agent",
             ];
             string[] undo =
@@ -87,6 +87,7 @@ public sealed class SqliteFileTests : IDisposable
                 "DROP TABLE access_version", "DROP TABLE broker_ids", "DROP TABLE replayed_objects", "DROP TABLE replica_holders",
                 "DROP TABLE raft_cluster", "DROP TABLE raft_nodes", "DROP TABLE object_copies", "DROP TABLE control_objects",
                 "DROP TABLE splits", "DROP TABLE balance_steps", "DROP TABLE registry", "DROP TABLE registry_documents",
+                "DROP TABLE queue_groups", "DROP TABLE queue_partitions", "DROP TABLE queue_pages",
                 "DROP TABLE holds", "DROP TABLE recovery", "DROP TABLE mirror_patterns", .. MirrorSql.Tables.Select(table => $"DROP TABLE {table}"),
                 .. added.Select(column => column.Split('.')).Select(c => $"ALTER TABLE {c[0]} DROP COLUMN {c[1]}"),
                 "INSERT INTO consumer_groups (group_id, generation, protocol_type) VALUES ('g', 3, 'consumer')",

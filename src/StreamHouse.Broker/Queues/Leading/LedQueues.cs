@@ -126,7 +126,7 @@ internal sealed class LedQueues(QueueServices services, LedPartitions led, Epoch
         long end = await FindEndAsync(writer, row.Epoch, ct);
         bool waits = WaitsForAncestors(partition, [])
             && WaitsForAncestors(partition, await services.Store.ListQueuesAsync(claim.Group, partition.Topic, ct));
-        QueueState state = new(row, pages, services.RulesOf(group), services.Now) { Tally = TallyOf(group, partition.Topic) };
+        QueueState state = new(row, pages, services.RulesOf(group), services.Now, services.Loops.Latch) { Tally = TallyOf(group, partition.Topic) };
         state.Cut(end);
         state.TryOrder(state.Rules.IsOrdered);
         QueuePartition queue = new(group, writer, row, state, resets, services, committer)

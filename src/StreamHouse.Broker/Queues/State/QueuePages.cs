@@ -8,7 +8,7 @@ namespace StreamHouse.Broker.Queues.State;
 /// The ranges of one partition of a queue. It indexes their pages by kind and by time, so that no operation walks all ranges. An index may name a
 /// page in vain until that page is tidied.
 /// </summary>
-internal sealed class QueuePages
+internal sealed class QueuePages(FailureLatch latch)
 {
     private const int KindCount = (int)RangeKind.Unhashed + 1;
     private const int RangeBytes = 48;
@@ -91,7 +91,7 @@ internal sealed class QueuePages
         QueuePage page = _pages[range.First / QueuePage.Offsets];
         int at = page.IndexOf(range.First);
         QueueRange whole = page.Ranges[at];
-        Invariant.Check(range.Count > 0 && whole.First <= range.First && range.End <= whole.End, "A change lies within one range.");
+        Invariant.Check(range.Count > 0 && whole.First <= range.First && range.End <= whole.End, "A change lies within one range.", latch);
         Count(whole, -1);
         page.Ranges[at] = range;
         if (range.End < whole.End)

@@ -13,11 +13,14 @@ internal sealed class QueueState
 {
     public const int DeadRangesMax = 100_000;
 
+    private readonly FailureLatch _latch;
     private KeyLines? _keys;
     private long _expired;
 
-    public QueueState(QueueRow row, IReadOnlyList<StoredPage> pages, QueueRules rules, QueueTime now)
+    public QueueState(QueueRow row, IReadOnlyList<StoredPage> pages, QueueRules rules, QueueTime now, FailureLatch? latch = null)
     {
+        _latch = latch ?? new();
+        Pages = new QueuePages(_latch);
         (Cursor, _expired, Rules, Now) = (row.Cursor, row.Counts.Expired, rules, now);
         List<QueueRange> ranges = [];
         foreach (StoredPage page in pages)
@@ -30,7 +33,7 @@ internal sealed class QueueState
         }
     }
 
-    public QueuePages Pages { get; } = new();
+    public QueuePages Pages { get; }
 
     public QueueTally Tally { get; init; } = new();
 
@@ -114,7 +117,7 @@ internal sealed class QueueState
     /// <summary>Moves the cursor over records, which become ready at a time, or are rejected for a cause.</summary>
     public void Admit(long end, ulong key = QueueRange.UnknownKey, long due = 0, RejectCause? cause = null)
     {
-        Invariant.Check(_keys is null || key != QueueRange.UnknownKey, "An ordered queue knows the keys of its open records.");
+        Invariant.Check(_keys is null || key != QueueRange.UnknownKey, "An ordered queue knows the keys of its open records.", _latch);
         while (Cursor < end)
         {
             int count = (int)Math.Min(end - Cursor, QueuePage.Offsets - (Cursor % QueuePage.Offsets));
@@ -139,7 +142,7 @@ internal sealed class QueueState
     /// <summary>Gives a takeable range to a worker, and counts the delivery.</summary>
     public TakenRange Hold(in QueueRange range, long holder, int lockMs)
     {
-        Invariant.Check(range.Deliveries < Rules.DeliveryLimit, "No count passes the limit.");
+        Invariant.Check(range.Deliveries < Rules.DeliveryLimit, "No count passes the limit.", _latch);
         QueueRange held = range.As(RangeState.Held) with { Deliveries = (byte)(range.Deliveries + 1), Holder = holder, LockMs = lockMs };
         Change(range, held with { Time = Now.Monotonic + lockMs });
         Tally.Add(QueueEvent.Delivered, range.Count);
