@@ -21,7 +21,7 @@ public sealed class MaskTests(BrowsingRig rig)
     public async Task Dead_letter_has_a_copy_only_if_its_topic_has_the_masks(bool hasMasks)
     {
         await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
-        await using StreamHouseClient client = new(server.Grpc);
+        await using StreamHouseClient client = new(server.Endpoints.Grpc);
         Dictionary<string, string> optIn = new() { ["errors.deadletterqueue.group.enable"] = "true" };
         await client.Admin.CreateTopicAsync(new NewTopic("t") { Partitions = 1 });
         await client.Admin.CreateTopicAsync(new NewTopic("dead") { Partitions = 1, Config = optIn });
