@@ -48,7 +48,7 @@ internal sealed class QueueReceiver(IBroker broker, Caller caller, string group,
         TopicPartition[] partitions = [.. Enumerable.Range(0, topic.Partitions).Select(number => new TopicPartition(topic.Id, number))];
         TakeTerms take = new(holder, terms.RecordsMax, caller.FitFetch(StoredBytesMax)) { Lock = terms.Lock };
         using TakeResult result =
-            await broker.Queues.TakeAsync(new(group, partitions, take, terms.Wait) { Settlements = receipts.Settlements, Budget = memory }, ct);
+            await TakeAsync(new(group, partitions, take, terms.Wait) { Settlements = receipts.Settlements, Budget = memory }, ct);
         Sink sink = new(group, holder, write);
         try
         {
@@ -67,6 +67,19 @@ internal sealed class QueueReceiver(IBroker broker, Caller caller, string group,
         }
         caller.Charge(QuotaKind.FetchedBytes, sink.Bytes);
         return (receipts.ResultsOf(result.Settled), result.Waited);
+    }
+
+    // A leader may learn only from its take that a mirror or a reset has changed the queue. The next take loads the new state.
+    private async Task<TakeResult> TakeAsync(TakeRequest request, CancellationToken ct)
+    {
+        TakeResult result = await broker.Queues.TakeAsync(request, ct);
+        bool isStale = result.Partitions.Count > 0 && result.Partitions.All(static taken => taken.Error == BrokerErrorCode.NotLeader);
+        if (!isStale || request.Wait > TimeSpan.Zero || request.Settlements.Count > 0)
+        {
+            return result;
+        }
+        result.Dispose();
+        return await broker.Queues.TakeAsync(request, ct);
     }
 
     private void Demand()
