@@ -26,6 +26,7 @@ internal sealed class Connector(SourceOptions options) : IDisposable
     private static readonly TimeSpan RefusalPause = TimeSpan.FromSeconds(2);
 
     private readonly ResponseMemory _memory = new(new BufferPool(1 << 20), new Budget(2 * ResponseBytesMax), ResponseBytesMax);
+    private readonly LinkTokens? _tokens = LinkTokens.Of(options);
     private readonly Lock _lock = new();
     private readonly HashSet<Socket> _open = [];
     private (string Message, long At)? _refusal;
@@ -43,7 +44,7 @@ internal sealed class Connector(SourceOptions options) : IDisposable
             SourceConnection connection = new(new FrameChannel(stream, address, options.Timeout, () => Close(socket)), _memory);
             connection.Channel.Hint = options.UsesTls ? " It may need a certificate from the link." : " It may need TLS, or may not be a Kafka port.";
             await connection.GreetAsync(ct);
-            login = options.User.Length > 0 ? new SaslLogin(connection, options) : null;
+            login = options.User.Length > 0 || _tokens is not null ? new SaslLogin(connection, options, _tokens) : null;
             await (login?.RunAsync(ct) ?? Task.CompletedTask);
             connection.Channel.Hint = login is null ? " It may need a login." : "";
             return connection;

@@ -25,7 +25,7 @@ internal sealed class FrameChannel(Stream stream, SourceAddress address, TimeSpa
     public bool IsClosed => Volatile.Read(ref _isClosed) != 0;
 
     /// <summary>Whether the other end or the network has ended the connection. Brokers do that to idle ones.</summary>
-    public bool WasCut { get; private set; }
+    public bool WasCut { get; set; }
 
     /// <summary>The likely reason if the broker closes the connection now: a sentence after a space. The next response clears it.</summary>
     public string Hint { get; set; } = "";

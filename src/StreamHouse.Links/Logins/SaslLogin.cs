@@ -11,7 +11,7 @@ using StreamHouse.PlainText;
 namespace StreamHouse.Links.Logins;
 
 /// <summary>Logs one connection in, and again before its session ends (KIP-368).</summary>
-internal sealed class SaslLogin(SourceConnection connection, SourceOptions options)
+internal sealed class SaslLogin(SourceConnection connection, SourceOptions options, LinkTokens? tokens)
 {
     // Brokers refuse a second renewal within a second.
     private static readonly TimeSpan RenewalPauseMin = TimeSpan.FromMilliseconds(1100);
@@ -21,7 +21,7 @@ internal sealed class SaslLogin(SourceConnection connection, SourceOptions optio
     private long _lifetimeMs;
     private string _advice = "";
 
-    /// <summary>Whether the source has refused the user or the password.</summary>
+    /// <summary>Whether the source has refused the user, the password or the token.</summary>
     public bool WasRefused { get; private set; }
 
     private SourceAddress Address => connection.Channel.Address;
@@ -32,11 +32,7 @@ internal sealed class SaslLogin(SourceConnection connection, SourceOptions optio
         try
         {
             _begunAt = Stopwatch.GetTimestamp();
-            string password = options.ReadPassword();
-            connection.Secret = password;
-            _advice = SecretText.Doubt(password) ?? "Check the link's user and password.";
-            await ShakeHandsAsync(ct);
-            await (options.MechanismInForce == SourceOptions.Plain ? StepAsync($"\0{options.User}\0{password}", ct) : ScramAsync(password, ct));
+            await (tokens is null ? SendPasswordAsync(ct) : SendTokenAsync(tokens, ct));
             _endedAt = Stopwatch.GetTimestamp();
             connection.RenewLogin = _lifetimeMs > 0 ? RenewAsync : null;
         }
@@ -62,12 +58,54 @@ internal sealed class SaslLogin(SourceConnection connection, SourceOptions optio
         {
             await Task.Delay(pause, ct);
         }
-        await RunAsync(ct);
+        try
+        {
+            await RunAsync(ct);
+        }
+        catch (LinkException) when (WasRefused)
+        {
+            // A connection cannot change its user, and MSK takes each session of a role for another user. A new connection can log in.
+            connection.Channel.WasCut = true;
+            throw;
+        }
     }
 
-    private async Task ShakeHandsAsync(CancellationToken ct)
+    private async Task SendPasswordAsync(CancellationToken ct)
     {
-        string mechanism = options.MechanismInForce;
+        string password = options.ReadPassword();
+        connection.Secret = password;
+        _advice = SecretText.Doubt(password) ?? "Check the link's user and password.";
+        await ShakeHandsAsync(options.MechanismInForce, ct);
+        await (options.MechanismInForce == SourceOptions.Plain ? StepAsync($"\0{options.User}\0{password}", ct) : ScramAsync(password, ct));
+    }
+
+    // See RFC 7628. Kafka refuses a token with a challenge, and fails the login only in the next step.
+    private async Task SendTokenAsync(LinkTokens source, CancellationToken ct)
+    {
+        string token = await source.GetAsync(ct);
+        connection.Secret = token;
+        _advice = options.MechanismInForce == SourceOptions.Iam
+            ? "Check the link's region, this machine's clock, and that its identity at AWS may do kafka-cluster:Connect."
+            : "Check the issuer, the audience and the expiry of the link's token.";
+        await ShakeHandsAsync(SourceOptions.OAuth, ct);
+        try
+        {
+            string message = string.Join('\u0001', ["n,,", $"auth=Bearer {token}", .. options.ListExtensions(), "", ""]);
+            if (await StepAsync(message, ct) != "")
+            {
+                await StepAsync("\u0001", ct);
+                throw connection.Channel.Nonsense("It has neither accepted nor refused the token.");
+            }
+        }
+        catch (LinkException) when (WasRefused)
+        {
+            source.Forget(token);
+            throw;
+        }
+    }
+
+    private async Task ShakeHandsAsync(string mechanism, CancellationToken ct)
+    {
         SaslHandshakeResponse response = await connection.CallAsync<SaslHandshakeRequest, SaslHandshakeResponse>(new() { Mechanism = mechanism }, ct);
         if (response.ErrorCode != KafkaErrorCode.None)
         {
@@ -76,7 +114,7 @@ internal sealed class SaslLogin(SourceConnection connection, SourceOptions optio
                 KafkaErrorCode.UnsupportedSaslMechanism =>
                     new LinkException(
                         $"{Address} does not offer {mechanism}. It offers: {connection.Quote(string.Join(", ", response.Mechanisms))}."),
-                KafkaErrorCode.IllegalSaslState => new LinkException($"{Address} expects no login. Remove the link's User, or choose another port."),
+                KafkaErrorCode.IllegalSaslState => new LinkException($"{Address} expects no login. Remove the link's login, or choose another port."),
                 _ => connection.Refusal(response.ErrorCode),
             };
         }

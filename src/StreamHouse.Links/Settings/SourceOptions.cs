@@ -9,6 +9,7 @@ namespace StreamHouse.Links.Settings;
 internal sealed record SourceOptions
 {
     public const string Plain = "PLAIN", Scram256 = "SCRAM-SHA-256", Scram512 = "SCRAM-SHA-512";
+    public const string OAuth = "OAUTHBEARER", Iam = "AWS_MSK_IAM";
 
     /// <summary>The source's brokers as <c>host:port</c>, separated by commas.</summary>
     public string Address { get; init; } = "";
@@ -24,7 +25,19 @@ internal sealed record SourceOptions
     /// <summary>File with the password. Each login reads it again.</summary>
     public string PasswordPath { get; init; } = "";
 
-    /// <summary>Null uses TLS if one of its files is set.</summary>
+    /// <summary>Where OAuth exchanges the user and the password for a token. Empty if the password is the token.</summary>
+    public string TokenUrl { get; init; } = "";
+
+    /// <summary>The scopes to ask for, separated by spaces.</summary>
+    public string TokenScope { get; init; } = "";
+
+    /// <summary>SASL extensions as <c>name=value</c>, separated by commas.</summary>
+    public string TokenExtensions { get; init; } = "";
+
+    /// <summary>The region of an MSK cluster. Empty for the one in its address.</summary>
+    public string AwsRegion { get; init; } = "";
+
+    /// <summary>Null uses TLS with IAM, or if one of its files is set.</summary>
     public bool? Tls { get; init; }
 
     /// <summary>PEM file with the authorities that issue the source's certificates. Empty for those of the system.</summary>
@@ -58,9 +71,9 @@ internal sealed record SourceOptions
 
     internal TlsFiles TlsFiles => new(TlsCertificatePath, TlsKeyPath, TlsAuthorityPath);
 
-    internal bool UsesTls => Tls ?? !TlsFiles.IsEmpty;
+    internal bool UsesTls => Tls ?? (!TlsFiles.IsEmpty || MechanismInForce == Iam);
 
-    internal string MechanismInForce => Mechanism.Length == 0 ? Scram256 : Mechanism.ToUpperInvariant();
+    internal string MechanismInForce => Mechanism.Length > 0 ? Mechanism.ToUpperInvariant() : TokenUrl.Length > 0 ? OAuth : Scram256;
 
     /// <exception cref="InvalidDataException">The file cannot be used.</exception>
     public string ReadPassword() => PasswordPath.Length == 0 ? Password : ReadSecret(PasswordPath);
@@ -85,22 +98,13 @@ internal sealed record SourceOptions
     /// <summary>Each message begins with the name of a setting. None quotes a value that could be a misplaced password.</summary>
     public IEnumerable<string> FindProblems()
     {
-        bool hasPassword = Password.Length > 0 || PasswordPath.Length > 0;
         if (SourceAddress.ParseList(Address) is null)
         {
             yield return "Address: a link needs host:port, or several of them separated by commas.";
         }
-        if (MechanismInForce is not (Plain or Scram256 or Scram512))
+        foreach (string problem in this.FindLoginProblems())
         {
-            yield return $"Mechanism: it must be {Plain}, {Scram256} or {Scram512}.";
-        }
-        if (User.Length == 0 ? hasPassword || Mechanism.Length > 0 : !hasPassword)
-        {
-            yield return User.Length == 0 ? "User: a login needs a user." : "Password: a login needs Password or PasswordPath.";
-        }
-        if (Password.Length > 0 && PasswordPath.Length > 0)
-        {
-            yield return "PasswordPath: set either it or Password.";
+            yield return problem;
         }
         if (Tls == false && !TlsFiles.IsEmpty)
         {
