@@ -20,6 +20,9 @@ internal sealed class QueueWorker : BackgroundService, IHealthCheck
 {
     private static readonly TimeSpan PollTime = TimeSpan.FromSeconds(20), CancelTimeMax = TimeSpan.FromSeconds(5);
 
+    // A receive that takes longer counts as a long poll, so that it delays no other settlement beyond its lock.
+    private static readonly TimeSpan ReceivePatience = TimeSpan.FromMilliseconds(100);
+
     private readonly StreamHouseClient _client;
     private readonly QueuePlan _plan;
     private readonly string _topic, _group;
@@ -89,7 +92,16 @@ internal sealed class QueueWorker : BackgroundService, IHealthCheck
                 // A receive can wait for the fetch quota or for memory. A renewal must not.
                 takes &= _failure is null && !pending.Exists(static p => p.Message.Action == ReceiptAction.Renew);
                 Task call = takes ? ReceiveAsync(pending, free, TimeSpan.Zero, cancelled, abandoned) : SettleAsync(pending, abandoned);
-                await TryAsync(call, pending).OffContext();
+                call = TryAsync(call, pending);
+                if (takes)
+                {
+                    poll = call;
+                    await poll.WaitAsync(ReceivePatience, _clock, CancellationToken.None).EndOffContext();
+                }
+                else
+                {
+                    await call.OffContext();
+                }
             }
             else if (takes)
             {

@@ -11,6 +11,9 @@ internal sealed class InterruptedTransport(IClientTransport inner) : IClientTran
     /// <summary>Sees each request after its response has arrived. It can lose that response by throwing.</summary>
     public Action<object>? AfterEachCall { get; set; }
 
+    /// <summary>Holds back the response to each request until its task completes.</summary>
+    public Func<object, Task>? DelayOf { get; set; }
+
     /// <summary>Runs once, when the server has answered the next look-up of a topic. The client gets that answer when the task completes.</summary>
     public Func<Task>? AfterNextLookUp { get; set; }
 
@@ -35,6 +38,7 @@ internal sealed class InterruptedTransport(IClientTransport inner) : IClientTran
         }
         TResponse response = await inner.CallAsync(method, request, timeout, ct);
         AfterEachCall?.Invoke(request);
+        await (DelayOf?.Invoke(request) ?? Task.CompletedTask);
         if (request is GetTopicRequest && AfterNextLookUp is { } interruption)
         {
             AfterNextLookUp = null;

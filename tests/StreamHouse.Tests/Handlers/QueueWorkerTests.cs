@@ -211,6 +211,28 @@ public sealed class QueueWorkerTests : HandlerRig
         calls.OfType<ReceiveRequest>().ShouldContain(request => request.Settlements.Count == 1);
     }
 
+    [Fact]
+    public async Task Slow_receive_holds_up_no_other_settlement()
+    {
+        TaskCompletionSource answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        await SendAsync(2, keys: 1);
+        await using GrpcTransport transport = Connect();
+        InterruptedTransport slow = new(transport)
+        {
+            DelayOf = request => request is ReceiveRequest { Settlements.Count: > 0 } ? answered.Task : Task.CompletedTask,
+        };
+        await using StreamHouseClient client =
+            new(PatientClient.Options(Server.GrpcAddress), slow, _clock, new Random(1), NullLoggerFactory.Instance);
+        await StartQueueAsync(
+            (record, ct) => record.Value.Id == 0 ? CountsAsync(c => c.Held == 2) : BlockAsync(record, ct), o => o.Parallelism = 2, client);
+
+        await CountsAsync(c => c.Lag <= 1);
+        _gate.TrySetResult();
+
+        await CountsAsync(c => c.Lag == 0);
+        answered.SetResult();
+    }
+
     private bool IsFirstTake(object request) => request is ReceiveRequest && Interlocked.Increment(ref _takes) == 1;
 
     private GrpcTransport Connect() => new(Server.GrpcAddress, PatientClient.Options(Server.GrpcAddress), TimeProvider.System, NullLogger.Instance);
