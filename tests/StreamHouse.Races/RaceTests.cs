@@ -26,6 +26,7 @@ public sealed class RaceTests(WidenedProduct product, ITestOutputHelper output) 
     [InlineData(Workload.Splits)]
     [InlineData(Workload.Registry)]
     [InlineData(Workload.Queues)]
+    [InlineData(Workload.Shares)]
     public async Task Workload_finds_no_race(Workload workload)
     {
         for (int round = 0; round < (Tier.IsLong ? 4 : 1); round++)

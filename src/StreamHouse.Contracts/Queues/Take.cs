@@ -8,7 +8,7 @@ namespace StreamHouse.Contracts.Queues;
 /// <summary>Who takes records, and how many over all partitions. The first batch may exceed <paramref name="BytesMax"/>.</summary>
 public sealed record TakeTerms(long Holder, int RecordsMax, int BytesMax)
 {
-    /// <summary>Whether a take stops at <see cref="RecordsMax"/>. Otherwise it goes on to the end of that batch.</summary>
+    /// <summary>A strict take stops at <see cref="RecordsMax"/>. Any other continues to the end of that batch.</summary>
     public bool IsStrict { get; init; } = true;
 
     /// <summary>The duration of the locks, up to <see cref="QueueRules.LockMax"/>. Null for the group's.</summary>
@@ -18,6 +18,12 @@ public sealed record TakeTerms(long Holder, int RecordsMax, int BytesMax)
 /// <summary>A request for records of a group's queues. Each partition is named once.</summary>
 public sealed record TakeRequest(string Group, IReadOnlyList<TopicPartition> Partitions, TakeTerms Terms, TimeSpan Wait)
 {
+    /// <summary>An event loop serves no take over more partitions.</summary>
+    public const int FewPartitions = 64;
+
+    /// <summary>An event loop serves no take of more records.</summary>
+    public const int FewRecords = 16;
+
     /// <summary>They apply before the take, and share its commit. They may name other partitions.</summary>
     public IReadOnlyList<Settlement> Settlements { get; init; } = [];
 
@@ -51,6 +57,17 @@ public sealed record TakenRecords(TopicPartition Partition)
 
     /// <summary>The pooled array behind <see cref="Batches"/>, if there is one.</summary>
     internal byte[]? Rented { get; set; }
+
+    internal long CountRecords()
+    {
+        long records = 0;
+        for (int i = 0; i < Ranges.Count; i++)
+        {
+            records += Ranges[i].Last + 1 - Ranges[i].First;
+        }
+
+        return records;
+    }
 
     /// <summary>Returns the memory of <see cref="Batches"/> to its pool.</summary>
     internal void Release()

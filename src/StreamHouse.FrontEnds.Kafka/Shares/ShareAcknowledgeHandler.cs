@@ -24,12 +24,7 @@ internal sealed class ShareAcknowledgeHandler(IBroker broker, ShareSessions sess
         ShareSession session = sessions.Begin(request.GroupId, request.MemberId, request.ShareSessionEpoch, call.Client, [], []);
         try
         {
-            ShareAcknowledgements acks = new(broker, call.Caller, session, request.IsRenewAck);
-
-            // Kafka omits a partition without ranges from the response.
-            acks.Add(request.Topics.SelectMany(t => t.Partitions.Where(p => p.AcknowledgementBatches.Length > 0), (t, p) => (
-                new TopicPartition(new(t.TopicId), p.PartitionIndex),
-                p.AcknowledgementBatches.Select(b => new AcknowledgedRange(b.FirstOffset, b.LastOffset, b.AcknowledgeTypes)))));
+            ShareAcknowledgements acks = new(broker, call.Caller, session, request.IsRenewAck, [.. request.Topics.SelectMany(NamedIn)]);
             acks.Complete(await broker.Queues.SettleAsync(session.Group, acks.Settlements, call.Client.Closed));
             return new Response
             {
@@ -45,6 +40,12 @@ internal sealed class ShareAcknowledgeHandler(IBroker broker, ShareSessions sess
     }
 
     public Response Refuse(Request request, KafkaErrorCode error, string message) => new() { ErrorCode = error, ErrorMessage = message };
+
+    // Kafka omits a partition without ranges from the response.
+    private static IEnumerable<NamedPartition> NamedIn(Request.Topic topic) =>
+        topic.Partitions.Where(p => p.AcknowledgementBatches.Length > 0).Select(p => new NamedPartition(
+            new TopicPartition(new(topic.TopicId), p.PartitionIndex),
+            Array.ConvertAll(p.AcknowledgementBatches, b => new AcknowledgedRange(b.FirstOffset, b.LastOffset, b.AcknowledgeTypes))));
 
     // Error 6 means that the forwarding has found no leader.
     private static Response.Partition Of(int partition, PartFailure outcome) => new()

@@ -11,58 +11,86 @@ namespace StreamHouse.FrontEnds.Kafka.Shares;
 /// <summary>Acknowledged offsets as on the wire, with one type for all of them or one for each.</summary>
 internal readonly record struct AcknowledgedRange(long First, long Last, sbyte[] Types);
 
+/// <summary>A partition of a request, with its acknowledgements.</summary>
+internal readonly record struct NamedPartition(TopicPartition Key, AcknowledgedRange[] Ranges);
+
 /// <summary>Checks the acknowledgements of one request in Kafka's order, and turns them into settlements.</summary>
-internal sealed class ShareAcknowledgements(IBroker broker, Caller caller, ShareSession session, bool mayRenew)
+internal sealed class ShareAcknowledgements
 {
     private static readonly PartFailure Malformed = new(
         KafkaErrorCode.InvalidRequest, "Ranges must ascend, and have one known type or one for each offset. A renewal needs IsRenewAck.");
 
-    public List<Settlement> Settlements { get; } = [];
+    private readonly IBroker _broker;
+    private readonly ShareSession _session;
+    private readonly bool _mayRenew;
 
-    /// <summary>The outcome for each partition. It is final after <see cref="Complete"/>.</summary>
-    public Dictionary<TopicPartition, PartFailure> Outcomes { get; } = [];
-
-    /// <summary>The duration of the group's locks.</summary>
-    public int LockMs => (int)(session.Rules = QueueRules.Of(broker.Cluster.Settings.Groups, session.Group, session.Rules)).Lock.TotalMilliseconds;
-
-    /// <summary>Adds the request's partitions. The ranges of a partition that is named twice succeed or fail together.</summary>
-    public void Add(IEnumerable<(TopicPartition Key, IEnumerable<AcknowledgedRange> Ranges)> partitions)
+    /// <summary>The ranges of a partition that is named twice succeed or fail together.</summary>
+    public ShareAcknowledgements(IBroker broker, Caller caller, ShareSession session, bool mayRenew, NamedPartition[] named)
     {
-        foreach (IGrouping<TopicPartition, IEnumerable<AcknowledgedRange>> same in partitions.GroupBy(static p => p.Key, static p => p.Ranges))
+        (_broker, _session, _mayRenew) = (broker, session, mayRenew);
+        if (named.Length > 1)
         {
-            Outcomes[same.Key] = Add(same.Key, same.SelectMany(static ranges => ranges));
+            named = [.. named.GroupBy(static p => p.Key, static (key, same) => new NamedPartition(key, [.. same.SelectMany(p => p.Ranges)]))];
+        }
+
+        Settlements = new(named.Length);
+        Outcomes = new (TopicPartition, PartFailure)[named.Length];
+        for (int i = 0; i < named.Length; i++)
+        {
+            Outcomes[i] = (named[i].Key, Add(named[i].Key, named[i].Ranges, caller));
         }
     }
+
+    public List<Settlement> Settlements { get; }
+
+    /// <summary>The outcome for each partition. It is final after <see cref="Complete"/>.</summary>
+    public (TopicPartition Key, PartFailure Value)[] Outcomes { get; }
+
+    /// <summary>The duration of the group's locks. It is known after <see cref="Complete"/>.</summary>
+    public int LockMs { get; private set; }
 
     public void Complete(IReadOnlyList<BrokerErrorCode> settled)
     {
-        for (int i = 0; i < settled.Count; i++)
+        _session.Rules = QueueRules.Of(_broker.Cluster.Settings.Groups, _session.Group, _session.Rules);
+        LockMs = (int)_session.Rules.Lock.TotalMilliseconds;
+        for (int i = 0, next = 0; next < settled.Count; i++)
         {
-            Outcomes[Settlements[i].Partition] = new(KafkaErrors.Of(settled[i]), settled[i] switch
+            if (Outcomes[i].Key == Settlements[next].Partition)
             {
-                BrokerErrorCode.InvalidRecordState => "The member does not hold all these records, or may not renew. A lock may have expired.",
-                BrokerErrorCode.InvalidRequest => "Some of these offsets were never delivered.",
-                _ => null,
-            });
+                Outcomes[i].Value = OutcomeOf(settled[next++]);
+            }
         }
     }
 
-    private PartFailure Add(TopicPartition partition, IEnumerable<AcknowledgedRange> ranges)
+    private static PartFailure OutcomeOf(BrokerErrorCode code) => new(KafkaErrors.Of(code), code switch
     {
-        (TopicDescription? topic, KafkaErrorCode error) = broker.Find(partition.Topic.Value, caller, RightTo.UseQueueOfTopic);
-        List<Acknowledgement> runs = [];
-        if (error != KafkaErrorCode.UnknownTopicId && !ranges.All(range => TryAppend(range, runs)))
+        BrokerErrorCode.InvalidRecordState => "The member does not hold all these records, or may not renew. A lock may have expired.",
+        BrokerErrorCode.InvalidRequest => "Some of these offsets were never delivered.",
+        _ => null,
+    });
+
+    private PartFailure Add(TopicPartition partition, AcknowledgedRange[] ranges, Caller caller)
+    {
+        (TopicDescription? topic, KafkaErrorCode error) = _broker.Find(partition.Topic.Value, caller, RightTo.UseQueueOfTopic);
+        List<Acknowledgement> runs = new(ranges.Length);
+        foreach (AcknowledgedRange range in ranges)
         {
-            return Malformed;
+            if (error != KafkaErrorCode.UnknownTopicId && !TryAppend(range, runs))
+            {
+                return Malformed;
+            }
         }
+
         if (topic is null || (uint)partition.Partition >= topic.Partitions)
         {
             return new(topic is null ? error : KafkaErrorCode.UnknownTopicOrPartition, null);
         }
+
         if (runs.Count > 0)
         {
-            Settlements.Add(new Settlement(partition, session.Holder, SettlementKind.Session, runs));
+            Settlements.Add(new Settlement(partition, _session.Holder, SettlementKind.Session, runs));
         }
+
         return default;
     }
 
@@ -72,7 +100,7 @@ internal sealed class ShareAcknowledgements(IBroker broker, Caller caller, Share
         ReadOnlySpan<sbyte> types = range.Types;
         if (range.First > range.Last || range.First < (runs.Count > 0 ? runs[^1].Last : -1) || types.IsEmpty
             || (types.Length > 1 && range.Last - range.First != types.Length - 1)
-            || types.ContainsAnyExceptInRange((sbyte)AcknowledgeType.Gap, (sbyte)(mayRenew ? AcknowledgeType.Renew : AcknowledgeType.Reject)))
+            || types.ContainsAnyExceptInRange((sbyte)AcknowledgeType.Gap, (sbyte)(_mayRenew ? AcknowledgeType.Renew : AcknowledgeType.Reject)))
         {
             return false;
         }

@@ -26,7 +26,8 @@ internal sealed class ShareFetchAnswer(Response response) : IKafkaMessage<ShareF
     /// <summary>Completes when the response is sent or dropped.</summary>
     public Task Sent => _sent.Task;
 
-    public bool NeedsLeaders => _partitions.Values.Any(IsMisdirected);
+    /// <summary>Whether the complete response needs <see cref="NameLeaders"/>.</summary>
+    public bool NeedsLeaders { get; private set; }
 
     /// <summary>Returns a partition of the response, and adds it if it is missing.</summary>
     public Response.Partition this[TopicPartition key] =>
@@ -46,8 +47,13 @@ internal sealed class ShareFetchAnswer(Response response) : IKafkaMessage<ShareF
     {
         Response.Partition partition = this[taken.Partition];
         (partition.ErrorCode, partition.ErrorMessage, partition.Records) = (KafkaErrors.OfFetch(taken.Error), taken.Message, taken.Batches);
-        partition.AcquiredRecords = [.. taken.Ranges.Select(
-            static range => new Response.Acquired { FirstOffset = range.First, LastOffset = range.Last, DeliveryCount = (short)range.Deliveries })];
+        partition.AcquiredRecords = new Response.Acquired[taken.Ranges.Count];
+        for (int i = 0; i < partition.AcquiredRecords.Length; i++)
+        {
+            (long first, long last, int deliveries) = taken.Ranges[i];
+            partition.AcquiredRecords[i] = new() { FirstOffset = first, LastOffset = last, DeliveryCount = (short)deliveries };
+        }
+
         FetchedBytes += taken.Batches.Length;
     }
 
@@ -68,8 +74,14 @@ internal sealed class ShareFetchAnswer(Response response) : IKafkaMessage<ShareF
     }
 
     /// <summary>Completes the response. As in Kafka, it also names the partitions that are new in the session, or had an error before.</summary>
-    public void Complete(SharePartition[] fetched, int lockMs)
+    public void Complete(SharePartition[] fetched, ShareAcknowledgements acks)
     {
+        foreach ((TopicPartition key, (KafkaErrorCode error, string? message)) in acks.Outcomes)
+        {
+            Response.Partition partition = this[key];
+            (partition.AcknowledgeErrorCode, partition.AcknowledgeErrorMessage) = (error, message);
+        }
+
         foreach (SharePartition partition in fetched)
         {
             if (partition.LastError != KafkaErrorCode.None || _partitions.ContainsKey(partition.Key))
@@ -77,9 +89,19 @@ internal sealed class ShareFetchAnswer(Response response) : IKafkaMessage<ShareF
                 partition.LastError = this[partition.Key].ErrorCode;
             }
         }
-        response.AcquisitionLockTimeoutMs = lockMs;
-        response.Responses =
-            [.. _partitions.GroupBy(p => p.Key.Topic.Value, p => p.Value).Select(t => new Response.Topic { TopicId = t.Key, Partitions = [.. t] })];
+        var all = new Response.Partition[_partitions.Count];
+        (int at, int topics, Guid topic) = (0, 0, Guid.Empty);
+        foreach ((TopicPartition key, Response.Partition partition) in _partitions)
+        {
+            NeedsLeaders |= IsMisdirected(partition);
+            topics += at == 0 || key.Topic.Value != topic ? 1 : 0;
+            (all[at++], topic) = (partition, key.Topic.Value);
+        }
+
+        response.AcquisitionLockTimeoutMs = acks.LockMs;
+        response.Responses = topics == 1
+            ? [new() { TopicId = topic, Partitions = all }]
+            : [.. _partitions.GroupBy(p => p.Key.Topic.Value, p => p.Value, (id, its) => new Response.Topic { TopicId = id, Partitions = [.. its] })];
     }
 
     private static bool IsMisdirected(Response.Partition partition) =>

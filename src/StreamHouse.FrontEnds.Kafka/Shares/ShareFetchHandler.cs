@@ -3,9 +3,11 @@ using StreamHouse.Contracts.Queues;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Kafka.Dispatch;
 using StreamHouse.FrontEnds.Kafka.Metadata;
+using StreamHouse.FrontEnds.Kafka.Polling;
 using StreamHouse.Kafka;
 using StreamHouse.Services.Budgets;
 using StreamHouse.Services.Routing;
+using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Rights;
 using Request = StreamHouse.Kafka.Messages.ShareFetchRequest;
 
@@ -15,7 +17,11 @@ namespace StreamHouse.FrontEnds.Kafka.Shares;
 internal sealed class ShareFetchHandler(IBroker broker, ShareSessions sessions, BrokerDirectory directory, FetchMemory memory, KafkaOptions options)
     : IKafkaHandler<Request, ShareFetchAnswer>
 {
-    private const sbyte StrictMode = 1;
+    public bool HasShortRequests => true;
+
+    // The change of threads would cost more than a take of few records. The queue leaves the loop itself for all that can be long.
+    public bool IsShort(Request request) => request is { MaxRecords: <= TakeRequest.FewRecords, ShareSessionEpoch: > ShareSession.OpenEpoch }
+        && sessions.CountPartitions(request.GroupId, request.MemberId) <= TakeRequest.FewPartitions;
 
     public async ValueTask<ShareFetchAnswer> HandleAsync(Request request, KafkaCall call)
     {
@@ -23,10 +29,37 @@ internal sealed class ShareFetchHandler(IBroker broker, ShareSessions sessions, 
         Task turn = call.Client.WaitForTurn() is { IsCompleted: false } earlier ? earlier : call.Client.FetchTurn;
         ShareFetchAnswer answer = new(new());
         call.Client.FetchTurn = answer.Sent;
+        ShareSession? session = null;
         try
         {
             await turn;
-            await ServeAsync(request, answer, call);
+            ShareChecks.AdmitMember(call.Caller, request.GroupId, request.MemberId);
+            (NamedPartition[] named, TopicPartition[] forgotten, bool acknowledges) = ShareFetchParts.Of(request);
+            if (!AreKnown(named))
+            {
+                await EventLoop.LeaveAsync();
+                await broker.ReadTopicsAsync();
+            }
+
+            session = sessions.Begin(request.GroupId, request.MemberId, request.ShareSessionEpoch, call.Client, named, forgotten);
+            ShareAcknowledgements acks = new(broker, call.Caller, session, request.IsRenewAck, acknowledges ? named : []);
+            SharePartition[] fetched = Takes(request, call) ? session.Partitions : [];
+            if (Resolve(fetched, answer, call) is { Count: > 0 } wanted)
+            {
+                EventLoop.Stay();
+                answer.Taken = await broker.Queues.TakeAsync(TakeOf(request, session, wanted, acks, call), call.Client.Ending);
+                EventLoop.StayNoMore();
+                AddRecords(answer.Taken.Partitions, session, answer, call.Caller);
+            }
+
+            acks.Complete(answer.Taken?.Settled ?? await broker.Queues.SettleAsync(session.Group, acks.Settlements, call.Client.Closed));
+            answer.Complete(fetched, acks);
+            if (answer.NeedsLeaders)
+            {
+                await EventLoop.LeaveAsync();
+                answer.NameLeaders(await directory.ListAsync(call.Client, isFresh: true));
+            }
+
             return answer;
         }
         catch
@@ -34,99 +67,73 @@ internal sealed class ShareFetchHandler(IBroker broker, ShareSessions sessions, 
             answer.Dispose();
             throw;
         }
+        finally
+        {
+            await (session is null ? Task.CompletedTask : sessions.EndAsync(session));
+        }
     }
 
     public ShareFetchAnswer Refuse(Request request, KafkaErrorCode error, string message) => new(new() { ErrorCode = error, ErrorMessage = message });
 
-    private static IEnumerable<AcknowledgedRange> RangesOf(Request.Partition partition) =>
-        partition.AcknowledgementBatches.Select(b => new AcknowledgedRange(b.FirstOffset, b.LastOffset, b.AcknowledgeTypes));
+    // A take on a connection that is ending would only use up deliveries.
+    private static bool Takes(Request request, in KafkaCall call) =>
+        !request.IsRenewAck && request.ShareSessionEpoch != ShareSession.CloseEpoch && !call.Client.Ending.IsCancellationRequested;
 
-    private static void Check(Request request, Request.Partition[] named, bool acknowledges)
+    private bool AreKnown(NamedPartition[] named)
     {
-        ShareChecks.RequireFew(
-            named.Length + request.ForgottenTopicsData.Sum(t => (long)t.Partitions.Length),
-            named.SelectMany(p => p.AcknowledgementBatches).Sum(b => (long)b.AcknowledgeTypes.Length));
-        ShareChecks.Require(request.ShareAcquireMode is 0 or StrictMode, "ShareAcquireMode must be 0 or 1.");
-        ShareChecks.Require(!acknowledges || request.ShareSessionEpoch != ShareSession.OpenEpoch, "A session cannot open with acknowledgements.");
-        ShareChecks.Require(
-            request is { IsRenewAck: false } or { MaxWaitMs: 0, MinBytes: 0, MaxBytes: 0, MaxRecords: 0 },
-            "With IsRenewAck, the fields MaxWaitMs, MinBytes, MaxBytes and MaxRecords must be 0.");
-    }
-
-    private async Task ServeAsync(Request request, ShareFetchAnswer answer, KafkaCall call)
-    {
-        ShareChecks.AdmitMember(call.Caller, request.GroupId, request.MemberId);
-        Request.Partition[] named = [.. request.Topics.SelectMany(t => t.Partitions)];
-        bool acknowledges = Array.Exists(named, p => p.AcknowledgementBatches.Length > 0);
-        Check(request, named, acknowledges);
-        TopicPartition[] keys = [.. request.Topics.SelectMany(t => t.Partitions, (t, p) => new TopicPartition(new(t.TopicId), p.PartitionIndex))];
-        if (!Array.TrueForAll(keys, key => key.Partition < broker.Topics.Find(key.Topic)?.Partitions))
+        foreach ((TopicPartition key, _) in named)
         {
-            await broker.ReadTopicsAsync();
-        }
-        ShareSession session = sessions.Begin(
-            request.GroupId, request.MemberId, request.ShareSessionEpoch, call.Client, keys,
-            [.. request.ForgottenTopicsData.SelectMany(t => t.Partitions, (t, number) => new TopicPartition(new(t.TopicId), number))]);
-        try
-        {
-            ShareAcknowledgements acks = new(broker, call.Caller, session, request.IsRenewAck);
-            acks.Add(acknowledges ? keys.Zip(named.Select(RangesOf)) : []);
-            await ExchangeAsync(request, session, acks, answer, call);
-        }
-        finally
-        {
-            await sessions.EndAsync(session);
-        }
-    }
-
-    private async Task ExchangeAsync(Request request, ShareSession session, ShareAcknowledgements acks, ShareFetchAnswer answer, KafkaCall call)
-    {
-        // A take on a connection that is ending would only use up deliveries.
-        bool takes = !request.IsRenewAck && request.ShareSessionEpoch != ShareSession.CloseEpoch && !call.Client.Ending.IsCancellationRequested;
-        SharePartition[] fetched = takes ? session.Partitions : [];
-        if (Resolve(fetched, answer, call) is { Count: > 0 } wanted)
-        {
-            TakeTerms terms = new(session.Holder, request.MaxRecords, call.Caller.FitFetch(Math.Clamp(request.MaxBytes, 1, options.FetchBytesMax)))
+            if (!(key.Partition < broker.Topics.Find(key.Topic)?.Partitions))
             {
-                IsStrict = request.ShareAcquireMode == StrictMode,
-            };
-            var wait = TimeSpan.FromMilliseconds(request.MinBytes > 0 ? Math.Clamp(request.MaxWaitMs, 0, options.FetchWaitMax.TotalMilliseconds) : 0);
-            answer.Taken = await broker.Queues.TakeAsync(
-                new(session.Group, wanted, terms, wait) { Settlements = acks.Settlements, FindsLeaders = true, Budget = memory }, call.Client.Ending);
-            foreach (TakenRecords taken in answer.Taken.Partitions)
-            {
-                _ = taken.Ranges.Count > 0 && session.TakenFrom.TryAdd(taken.Partition, true);
-            }
-
-            // The client may have lost a right while it waited.
-            call.Caller.Demand(RightTo.UseQueue, session.Group);
-            foreach (TakenRecords taken in answer.Taken.Partitions)
-            {
-                answer.Add(
-                    broker.Topics.Find(taken.Partition.Topic) is not { } topic ? new(taken.Partition) { Error = BrokerErrorCode.UnknownTopic }
-                    : call.Caller.Check(RightTo.UseQueueOfTopic, topic.Name) ? taken
-                    : new(taken.Partition) { Error = BrokerErrorCode.TopicNotAuthorized });
+                return false;
             }
         }
-        acks.Complete(answer.Taken?.Settled ?? await broker.Queues.SettleAsync(session.Group, acks.Settlements, call.Client.Closed));
-        foreach ((TopicPartition key, PartFailure outcome) in acks.Outcomes)
+
+        return true;
+    }
+
+    private TakeRequest TakeOf(Request request, ShareSession session, List<TopicPartition> wanted, ShareAcknowledgements acks, in KafkaCall call)
+    {
+        TakeTerms terms = new(session.Holder, request.MaxRecords, call.Caller.FitFetch(Math.Clamp(request.MaxBytes, 1, options.FetchBytesMax)))
         {
-            (answer[key].AcknowledgeErrorCode, answer[key].AcknowledgeErrorMessage) = outcome;
-        }
-        answer.Complete(fetched, acks.LockMs);
-        if (answer.NeedsLeaders)
+            IsStrict = request.ShareAcquireMode == ShareFetchParts.StrictMode,
+        };
+        var wait = TimeSpan.FromMilliseconds(request.MinBytes > 0 ? Math.Clamp(request.MaxWaitMs, 0, options.FetchWaitMax.TotalMilliseconds) : 0);
+        return new TakeRequest(session.Group, wanted, terms, wait) { Settlements = acks.Settlements, FindsLeaders = true, Budget = memory };
+    }
+
+    private void AddRecords(IReadOnlyList<TakenRecords> all, ShareSession session, ShareFetchAnswer answer, Caller caller)
+    {
+        // The client may have lost a right while it waited.
+        for (int i = 0; i < all.Count; i++)
         {
-            answer.NameLeaders(await directory.ListAsync(call.Client, isFresh: true));
+            TakenRecords taken = all[i];
+            if (taken.Ranges.Count > 0)
+            {
+                session.TakenFrom.GetOrAdd(taken.Partition, true);
+            }
+
+            answer.Add(
+                broker.Topics.Find(taken.Partition.Topic) is not { } topic ? new(taken.Partition) { Error = BrokerErrorCode.UnknownTopic }
+                : caller.Check(RightTo.UseQueueOfTopic, topic.Name) ? taken
+                : new(taken.Partition) { Error = BrokerErrorCode.TopicNotAuthorized });
         }
+
+        caller.Demand(RightTo.UseQueue, session.Group);
     }
 
     // Returns the partitions to take from, and adds the errors of the others to the answer.
     private List<TopicPartition> Resolve(SharePartition[] partitions, ShareFetchAnswer answer, in KafkaCall call)
     {
         List<TopicPartition> wanted = new(partitions.Length);
+        (TopicDescription? topic, KafkaErrorCode error) = (null, KafkaErrorCode.None);
         foreach (SharePartition partition in partitions)
         {
-            (TopicDescription? topic, KafkaErrorCode error) = broker.Find(partition.Key.Topic.Value, call.Caller, RightTo.UseQueueOfTopic);
+            if (topic is null || topic.Id != partition.Key.Topic)
+            {
+                (topic, error) = broker.Find(partition.Key.Topic.Value, call.Caller, RightTo.UseQueueOfTopic);
+            }
+
             partition.WasFound |= topic is not null;
             if ((error == KafkaErrorCode.UnknownTopicId && partition.WasFound) || (uint)partition.Key.Partition >= topic?.Partitions)
             {

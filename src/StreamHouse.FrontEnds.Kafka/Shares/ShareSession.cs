@@ -42,7 +42,18 @@ internal sealed class ShareSession(string group, string member)
     /// <summary>The number of requests in progress.</summary>
     public int Requests { get; set; }
 
-    public bool Has(TopicPartition partition) => _keys.Contains(partition);
+    public bool HasAll(NamedPartition[] named)
+    {
+        foreach (NamedPartition partition in named)
+        {
+            if (!_keys.Contains(partition.Key))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
 }
 
 /// <summary>A partition of a share session.</summary>

@@ -17,23 +17,31 @@ internal sealed class ShareSessions(IBroker broker, int sessionsMax)
     private const int PartitionsMax = 1_000_000;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<(string Group, string Member), ShareSession> _sessions = [];
+    private readonly Dictionary<Key, ShareSession> _sessions = [];
     private int _partitions;
 
-    /// <summary>Opens, continues or closes a session for a request. The caller must call <see cref="EndAsync"/>.</summary>
-    /// <exception cref="PartRefusedException">The session is missing, has another epoch, or passes a limit. Nothing has changed.</exception>
-    public ShareSession Begin(string group, string member, int epoch, KafkaClient client, TopicPartition[] added, TopicPartition[] forgotten)
+    public int CountPartitions(string? group, string? member)
     {
         lock (_lock)
         {
-            ShareSession session = _sessions.GetValueOrDefault((group, member)) ?? new(group, member);
+            return _sessions.TryGetValue(new(group, member), out ShareSession? session) ? session.Partitions.Length : 0;
+        }
+    }
+
+    /// <summary>Opens, continues or closes a session for a request. The caller must call <see cref="EndAsync"/>.</summary>
+    /// <exception cref="PartRefusedException">The session is missing, has another epoch, or passes a limit. Nothing has changed.</exception>
+    public ShareSession Begin(string group, string member, int epoch, KafkaClient client, NamedPartition[] added, TopicPartition[] forgotten)
+    {
+        lock (_lock)
+        {
+            ShareSession session = _sessions.TryGetValue(new(group, member), out ShareSession? known) ? known : new(group, member);
             if (epoch == ShareSession.OpenEpoch)
             {
                 RequireRoom((session.Owner is not null || _sessions.Count < sessionsMax)
                     && (session.Owner == client || client.ShareSessions < PerConnectionMax));
                 Change(session, [], added, []);
                 Detach(session);
-                (_sessions[(group, member)], session.Owner) = (session, client);
+                (_sessions[new(group, member)], session.Owner) = (session, client);
                 client.ShareSessions++;
             }
             else if (session.Owner is null)
@@ -48,7 +56,7 @@ internal sealed class ShareSessions(IBroker broker, int sessionsMax)
             {
                 throw new PartRefusedException(KafkaErrorCode.InvalidShareSessionEpoch, $"The session expects epoch {session.Epoch}, not {epoch}.");
             }
-            else if (forgotten.Length > 0 || !Array.TrueForAll(added, session.Has))
+            else if (forgotten.Length > 0 || !session.HasAll(added))
             {
                 Change(session, session.Partitions, added, forgotten);
             }
@@ -56,7 +64,7 @@ internal sealed class ShareSessions(IBroker broker, int sessionsMax)
             session.Requests++;
             if (epoch == ShareSession.OpenEpoch)
             {
-                session.OwnerClosed = client.Closed.Register(() => Disconnect(session, client));
+                session.OwnerClosed = Watch(session, client);
             }
             return session;
         }
@@ -71,7 +79,7 @@ internal sealed class ShareSessions(IBroker broker, int sessionsMax)
             {
                 return Task.CompletedTask;
             }
-            _sessions.Remove((session.Group, session.Member));
+            _sessions.Remove(new(session.Group, session.Member));
             _partitions -= session.Partitions.Length;
         }
         return ReleaseAsync(session);
@@ -93,14 +101,17 @@ internal sealed class ShareSessions(IBroker broker, int sessionsMax)
         session.Owner = null;
     }
 
-    private void Change(ShareSession session, SharePartition[] kept, TopicPartition[] added, TopicPartition[] forgotten)
+    private void Change(ShareSession session, SharePartition[] kept, NamedPartition[] added, TopicPartition[] forgotten)
     {
         // ExceptBy also drops a partition that is named again.
-        SharePartition[] next = [.. kept.Concat(added.Select(static key => new SharePartition(key))).ExceptBy(forgotten, static p => p.Key)];
+        SharePartition[] next = [.. kept.Concat(added.Select(static p => new SharePartition(p.Key))).ExceptBy(forgotten, static p => p.Key)];
         int all = _partitions - session.Partitions.Length + next.Length;
         RequireRoom(next.Length <= ShareChecks.EntriesMax && all <= PartitionsMax);
         (_partitions, session.Partitions) = (all, next);
     }
+
+    private CancellationTokenRegistration Watch(ShareSession session, KafkaClient client) =>
+        client.Closed.Register(() => Disconnect(session, client));
 
     private void Disconnect(ShareSession session, KafkaClient client)
     {
@@ -134,4 +145,6 @@ internal sealed class ShareSessions(IBroker broker, int sessionsMax)
         Task released = broker.Queues.SettleAsync(session.Group, all, CancellationToken.None);
         await released.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
+
+    private readonly record struct Key(string? Group, string? Member);
 }

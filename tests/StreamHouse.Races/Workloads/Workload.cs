@@ -15,7 +15,7 @@ public enum Workload
     Splits,
     Registry,
     Queues,
-
+    Shares,
     /// <summary>One forced order instead of random pauses. See <see cref="Workloads.WriterChange"/>.</summary>
     WriterChange,
 }

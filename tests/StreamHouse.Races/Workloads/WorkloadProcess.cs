@@ -29,6 +29,7 @@ internal static class WorkloadProcess
                 Workload.DiskCache => DiskCacheWorkload.RunAsync(folder, load),
                 Workload.Splits => SplitWorkload.RunAsync(folder, load),
                 Workload.Queues => HostedServer.RunAsync(folder, server => new QueueWorkload(server).RunAsync(load)),
+                Workload.Shares => HostedServer.RunAsync(folder, server => new ShareWorkload(server).RunAsync(load)),
                 Workload.Registry => RegistryWorkload.RunAsync(load),
                 Workload.NodeLog => NodeLogWorkload.RunAsync(folder, load),
                 Workload.RaftHost => new RaftWorkload(folder, load).RunAsync(),

@@ -1,4 +1,5 @@
 using StreamHouse.Broker;
+using StreamHouse.Broker.Queues.Serving;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Queues;
@@ -102,6 +103,29 @@ public sealed class QueueEdgeTests
         await client.FetchAsync(fetch);
 
         (await q.DescribeAsync()).Counts.Held.ShouldBe(0);
+    }
+
+    [Theory]
+    [InlineData(0, 10_000)]
+    [InlineData(30, 50)]
+    public void Busy_workers_share_a_partition_for_a_moment_and_starve_none(int pauseMs, int takes)
+    {
+        ManualTimeProvider clock = new();
+        TakeRotation rotation = new(clock);
+        TakeRequest request = new("g", [new(default, 0), new(default, 1), new(default, 2)], new(1, 1, 1), TimeSpan.Zero)
+        {
+            FindsLeaders = true,
+            Settlements = [new(default, 1, SettlementKind.Session, [])],
+        };
+        List<int> firsts = [];
+
+        for (int i = 0; i < takes; i++, clock.Advance(TimeSpan.FromMilliseconds(pauseMs)))
+        {
+            firsts.Add(rotation.Apply(request).Partitions[0].Partition);
+        }
+
+        firsts.Distinct().Count().ShouldBe(3);
+        firsts.Zip(firsts.Skip(1)).Count(pair => pair.First != pair.Second).ShouldBeLessThan(50);
     }
 
     private sealed class SpentBudget(TimeProvider clock) : IFetchBudget

@@ -3,9 +3,11 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Queues.State;
 using StreamHouse.Broker.Reading;
+using StreamHouse.Broker.Remote;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Queues;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Queues.Leading;
@@ -17,7 +19,7 @@ internal readonly record struct OpenedQueue(QueuePartition? Queue, BrokerExcepti
 internal sealed class LedQueues(QueueServices services, LedPartitions led, EpochHistory epochs, ClusterFollower? cluster, QueueCommitter committer)
 {
     private readonly Lock _lock = new();
-    private readonly Dictionary<(string Group, TopicPartition Partition), Task<OpenedQueue>> _queues = [];
+    private readonly Dictionary<Key, Task<OpenedQueue>> _queues = [];
 
     /// <summary>Is raised for each partition that was loaded.</summary>
     public event Action<QueuePartition>? Loaded;
@@ -31,6 +33,37 @@ internal sealed class LedQueues(QueueServices services, LedPartitions led, Epoch
     /// <summary>Returns the writer of a partition that this server surely leads.</summary>
     public PartitionWriter? FindWriter(TopicPartition partition) => led.Find(partition) is { IsOpen: true, ReadRefusal: null } writer ? writer : null;
 
+    /// <summary>
+    /// Returns the partitions of a call's settlements, and then those of its take, if they are few, small and up to date. An event loop may then
+    /// serve the call itself.
+    /// </summary>
+    public OpenedQueue[]? FindSmall(QueueCall call, long resets)
+    {
+        int settlements = call.Settlements.Count;
+        if (settlements + call.Partitions.Count > TakeRequest.FewPartitions || services.Stopping.IsCancellationRequested)
+        {
+            return null;
+        }
+
+        var found = new OpenedQueue[settlements + call.Partitions.Count];
+        lock (_lock)
+        {
+            for (int i = 0; i < found.Length; i++)
+            {
+                TopicPartition partition = i < settlements ? call.Settlements[i].Partition : call.Partitions[i - settlements];
+                QueuePartition? queue = _queues.TryGetValue(new(call.Group, partition), out Task<OpenedQueue>? known) ? LoadedOf(known) : null;
+                if (queue is not { IsSmall: true } || !queue.IsConfirmed(resets) || FindWriter(partition) != queue.Writer)
+                {
+                    return null;
+                }
+
+                found[i] = new OpenedQueue(queue, null);
+            }
+        }
+
+        return found;
+    }
+
     public Task<OpenedQueue> OpenAsync(string group, TopicPartition partition)
     {
         if (FindWriter(partition) is not { } writer || services.Stopping.IsCancellationRequested)
@@ -41,12 +74,12 @@ internal sealed class LedQueues(QueueServices services, LedPartitions led, Epoch
         TaskCompletionSource<OpenedQueue> loading;
         lock (_lock)
         {
-            if (_queues.TryGetValue((group, partition), out Task<OpenedQueue>? known) && !TryRetire(known))
+            if (_queues.TryGetValue(new(group, partition), out Task<OpenedQueue>? known) && !TryRetire(known))
             {
                 return known;
             }
             loading = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            _queues[(group, partition)] = loading.Task;
+            _queues[new(group, partition)] = loading.Task;
         }
         _ = CompleteAsync(group, writer, loading);
         return loading.Task;
@@ -57,7 +90,7 @@ internal sealed class LedQueues(QueueServices services, LedPartitions led, Epoch
     {
         lock (_lock)
         {
-            foreach (((string, TopicPartition) key, Task<OpenedQueue> known) in _queues)
+            foreach ((Key key, Task<OpenedQueue> known) in _queues)
             {
                 _ = TryRetire(known) && _queues.Remove(key);
             }
@@ -99,7 +132,7 @@ internal sealed class LedQueues(QueueServices services, LedPartitions led, Epoch
             }
             lock (_lock)
             {
-                _queues.Remove((group, writer.Partition));
+                _queues.Remove(new(group, writer.Partition));
             }
             loading.SetResult(new OpenedQueue(null, e as BrokerException ?? QueuePartition.Superseded()));
             return;
@@ -149,4 +182,6 @@ internal sealed class LedQueues(QueueServices services, LedPartitions led, Epoch
         EpochEnd end = epoch > 0 ? await epochs.FindEndAsync(writer, epoch, ct) : EpochEnd.Unknown;
         return end == EpochEnd.Unknown ? writer.Describe().HighWatermark : end.EndOffset;
     }
+
+    private readonly record struct Key(string Group, TopicPartition Partition);
 }

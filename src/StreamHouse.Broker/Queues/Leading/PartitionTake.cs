@@ -3,6 +3,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Queues;
+using StreamHouse.Contracts.Threading;
 using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Queues.Leading;
@@ -16,6 +17,9 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
     private const int ReadBytesMin = 4096;
     private const int ReadBytesMax = 1 << 20;
 
+    // A take leaves its event loop after it has passed this many offsets.
+    private const int ShortPassedMax = 1024;
+
     // A take pauses after it has passed this many offsets, so that its commit stays small.
     private const int PassedMax = 32 * 1024;
 
@@ -24,7 +28,7 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
 
     private readonly QueueState _state = queue.State;
     private readonly TakenBatches _batches = new();
-    private readonly List<TakenRange> _held = [];
+    private readonly List<TakenRange> _held = new(1);
     private QueueRules _rules = queue.State.Rules;
     private long _at;
     private long _passed;
@@ -44,14 +48,22 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
             long began = Begin();
             while (GoesOn && FindUnhashed() is { } unhashed)
             {
-                _at = unhashed;
+                (_at, _isFresh) = (unhashed, false);
+                await SharedThread.LeaveAsync();
                 await reader.ReadAsync(queue, _at, ReadBytesMax / 16, IsolationLevel.ReadUncommitted, Hash);
             }
             _at = 0;
             while (GoesOn && FindWanted(began) is var (offset, count))
             {
-                (_at, _isFresh) = (offset, false);
-                if (count != int.MaxValue && reader.Decoded.Find(queue, offset) is { } known)
+                _at = offset;
+                DecodedBatch? known = count == int.MaxValue ? null : reader.Decoded.Find(queue, offset);
+                _isFresh &= known is not null;
+                if (known?.Bytes > QueueReader.ShortBytesMax || _passed > ShortPassedMax)
+                {
+                    await SharedThread.LeaveAsync();
+                }
+
+                if (known is not null)
                 {
                     Visit(known.Original, isHidden: false, known);
                 }
@@ -74,11 +86,21 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
         }
     }
 
+    // Only a read takes long enough to outdate the state.
+    private void Refresh()
+    {
+        if (!_isFresh)
+        {
+            _isFresh = true;
+            queue.Refresh();
+        }
+    }
+
     private long Begin()
     {
         using (queue.Enter())
         {
-            queue.Refresh();
+            Refresh();
             _rules = _state.Rules;
             return _state.Now.Monotonic;
         }
@@ -115,7 +137,7 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
     {
         using (queue.Enter())
         {
-            queue.Refresh();
+            Refresh();
             room.IsComplete |= room.HasRecords && _state.Now.Monotonic - began > GatherMaxMs;
             return room.IsComplete ? null : queue.FindWanted(_at);
         }
@@ -140,11 +162,7 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
         long taken;
         using (queue.Enter())
         {
-            if (!_isFresh)
-            {
-                _isFresh = true;
-                queue.Refresh();
-            }
+            Refresh();
             long cursor = _state.Cursor;
             _state.Skip(_at, isHidden ? view.NextOffset : view.BaseOffset);
             Admit(view, needsRecords, decoded);

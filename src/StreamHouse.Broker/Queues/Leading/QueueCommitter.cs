@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts.Threading;
 
 namespace StreamHouse.Broker.Queues.Leading;
 
@@ -35,7 +36,18 @@ internal sealed class QueueCommitter(QueueServices services)
             }
             _isRunning = true;
         }
-        _ = services.Loops.RunOrFailAsync(BackgroundLoop.Queues, RunAsync, services.Loops.Latch.Fail);
+        _ = StartAsync();
+    }
+
+    private async Task StartAsync()
+    {
+        // An event loop first starts the other requests that it has received, so that they share the commit.
+        if (SharedThread.IsCurrent)
+        {
+            await Task.Yield();
+        }
+
+        await services.Loops.RunOrFailAsync(BackgroundLoop.Queues, RunAsync, services.Loops.Latch.Fail);
     }
 
     private async Task RunAsync()

@@ -23,38 +23,66 @@ internal sealed class QueueLeader(
     private static TakenRecords Refused(TopicPartition partition, BrokerException failure) =>
         new(partition) { Error = failure.Code, Message = failure.Message };
 
+    private static TakenRecords[] WithoutGaps(TakenRecords?[] taken)
+    {
+        int count = 0;
+        foreach (TakenRecords? one in taken)
+        {
+            if (one is not null)
+            {
+                taken[count++] = one;
+            }
+        }
+
+        return taken[..count]!;
+    }
+
+    // Each take that has run gets its commit. A partition that the call has not reached only wakes its next receiver.
+    private static void Enlist(OpenedQueue[] opened, Task<BrokerException?>?[] commits, int firstTake, int reached)
+    {
+        for (int i = 0; i < opened.Length; i++)
+        {
+            if (opened[i].Queue is { } queue && (i < reached || queue.HasReceivers))
+            {
+                Task<BrokerException?> commit = queue.Enlist();
+                commits[i] = i >= firstTake && commits[i] is not null ? commit : commits[i];
+            }
+        }
+    }
+
     private async Task<QueueAnswer> SettleAndTakeAsync(QueueCall call)
     {
-        await SharedThread.LeaveAsync();
-        OpenedQueue[] opened = await OpenAllAsync(call, [.. call.Settlements.Select(static s => s.Partition), .. call.Partitions]);
+        OpenedQueue[]? opened = queues.FindSmall(call, Math.Max(call.Resets, services.Resets));
+        if (opened is null)
+        {
+            await SharedThread.LeaveAsync();
+            opened = await OpenAllAsync(call, [.. call.Settlements.Select(static s => s.Partition), .. call.Partitions]);
+        }
+
         var settled = new BrokerErrorCode[call.Settlements.Count];
         var commits = new Task<BrokerException?>?[opened.Length];
         var taken = new TakenRecords?[opened.Length];
         TakeRoom room = new(call.Take ?? new TakeTerms(0, 0, 0), call.HasRecords);
-        List<int> tried = [];
+        int reached = settled.Length;
         try
         {
             for (int i = 0; i < settled.Length; i++)
             {
                 (settled[i], commits[i]) = opened[i].Queue is { } queue ? queue.Settle(call.Settlements[i]) : (opened[i].Failure!.Code, null);
             }
-            for (int i = settled.Length; i < opened.Length && !room.IsComplete; i++)
+            while (reached < opened.Length && !room.IsComplete)
             {
-                if (opened[i].Queue is { } queue && queue.IsReady())
+                int i = reached++;
+                if (opened[i].Queue is { } queue && queue.MayHaveWork())
                 {
-                    tried.Add(i);
                     taken[i] = await new PartitionTake(queue, reader, room).RunAsync();
+                    commits[i] = QueuePartition.Unchanged;
                 }
             }
         }
         finally
         {
-            // This also wakes the next receiver of a partition that the take has not reached.
-            tried.ForEach(i => commits[i] = opened[i].Queue!.Enlist());
-            for (int i = 0; i < opened.Length; i++)
-            {
-                _ = i < settled.Length || commits[i] is null ? opened[i].Queue?.Enlist() : null;
-            }
+            Enlist(opened, commits, settled.Length, reached);
             committer.Start();
         }
         for (int i = 0; i < opened.Length; i++)
@@ -73,7 +101,7 @@ internal sealed class QueueLeader(
                 taken[i] = Refused(call.Partitions[i - settled.Length], failure);
             }
         }
-        return new() { Settled = settled, Taken = [.. taken.OfType<TakenRecords>()], IsComplete = room.IsComplete, HasPaused = room.HasPaused };
+        return new() { Settled = settled, Taken = WithoutGaps(taken), IsComplete = room.IsComplete, HasPaused = room.HasPaused };
     }
 
     // Waiting takes nothing. Otherwise several leaders would respond together, and the surplus would use up deliveries.

@@ -20,6 +20,9 @@ internal sealed partial class QueuePartition
     private long _wokenAt = long.MaxValue;
     private FetchWaiter? _appends;
 
+    /// <summary>It needs no lock, because a receiver that comes meanwhile looks for work itself.</summary>
+    public bool HasReceivers => _receivers.Count > 0;
+
     private bool HasWork => FindWanted(0) is not null || State.IsOrdered != State.Rules.IsOrdered;
 
     /// <summary>Whether a take would find records, move the cursor, or fail.</summary>
@@ -31,6 +34,9 @@ internal sealed partial class QueuePartition
             return _isClosed || HasWork;
         }
     }
+
+    /// <summary>Like <see cref="IsReady"/>, but cheaper for a caller that refreshes the state itself.</summary>
+    public bool MayHaveWork() => (State.Pages.RecordsOf(RangeKind.Takeable) > 0 && State.FreeLocks > 0) || IsReady();
 
     /// <summary>Completes a receiver's task when a take is worth trying. Pass the result to <see cref="EndWait"/>.</summary>
     public LinkedListNode<TaskCompletionSource> BeginWait(TaskCompletionSource receiver)

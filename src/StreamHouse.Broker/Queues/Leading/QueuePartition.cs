@@ -15,7 +15,9 @@ namespace StreamHouse.Broker.Queues.Leading;
 /// </summary>
 internal sealed partial class QueuePartition
 {
-    private static readonly Task<BrokerException?> Unchanged = Task.FromResult<BrokerException?>(null);
+    public static readonly Task<BrokerException?> Unchanged = Task.FromResult<BrokerException?>(null);
+
+    private const int SmallBytesMax = 128 << 10;
 
     private readonly Lock _lock = new();
     private readonly QueueServices _services;
@@ -61,6 +63,9 @@ internal sealed partial class QueuePartition
     public int RecordBytes { get; set; } = 128;
 
     public bool IsClosed => _isClosed;
+
+    /// <summary>Whether even a walk over all ranges is short. This is an estimate, which needs no lock.</summary>
+    public bool IsSmall => State.Bytes <= SmallBytesMax;
 
     /// <summary>Whether the cursor must stop. Read it only within <see cref="Enter"/>.</summary>
     public bool IsFull => _services.IsFull(State, _countedBytes);
@@ -151,6 +156,9 @@ internal sealed partial class QueuePartition
         }
     }
 
+    /// <summary>Whether the partition is open, and <see cref="ConfirmAsync"/> would have nothing to wait for.</summary>
+    public bool IsConfirmed(long resets) => resets <= Volatile.Read(ref _resets) && _confirmation.IsCompleted && !_isClosed;
+
     /// <summary>After any queue was reset or deleted, a write finds out whether it was this one. Returns that write.</summary>
     public Task<BrokerException?> ConfirmAsync(long resets)
     {
@@ -160,8 +168,8 @@ internal sealed partial class QueuePartition
             {
                 return _confirmation;
             }
-            (_resets, _mustWrite) = (resets, true);
-            _confirmation = Commit();
+            _confirmation = CommitAnyway();
+            Volatile.Write(ref _resets, resets);
         }
         return Flush();
     }

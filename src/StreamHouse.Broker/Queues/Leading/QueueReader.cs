@@ -2,6 +2,7 @@ using System.Buffers;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Threading;
 using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Queues.Leading;
@@ -12,6 +13,9 @@ internal delegate bool BatchVisitor(ReadOnlySpan<byte> batch, bool isHidden);
 /// <summary>Reads the batches of a queue through the fetch path.</summary>
 internal sealed class QueueReader(IPartitions led, DecodedBatches decoded, CancellationToken stopping)
 {
+    /// <summary>An event loop copies and decodes no more than this.</summary>
+    public const int ShortBytesMax = 64 << 10;
+
     public DecodedBatches Decoded => decoded;
 
     /// <summary>Visits at least one batch, unless the log's start has passed the offset meanwhile.</summary>
@@ -29,6 +33,11 @@ internal sealed class QueueReader(IPartitions led, DecodedBatches decoded, Cance
                     ? new BrokerException(BrokerErrorCode.Overloaded, $"Offset {offset} of {queue.Writer.Name} cannot be read now. Retry.")
                     : new BrokerException(fetch.Error, fetch.Message!);
             }
+            if (SharedThread.IsCurrent && (fetch.Bytes > ShortBytesMax || !Walk(fetch, IsPlain)))
+            {
+                await SharedThread.LeaveAsync();
+            }
+
             Walk(fetch, visit);
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
@@ -37,7 +46,10 @@ internal sealed class QueueReader(IPartitions led, DecodedBatches decoded, Cance
         }
     }
 
-    private static void Walk(PartitionFetch fetch, BatchVisitor visit)
+    private static bool IsPlain(ReadOnlySpan<byte> batch, bool isHidden) => new RecordBatchView(batch).Codec == CompressionCodec.None;
+
+    // Returns the visitor's last answer.
+    private static bool Walk(PartitionFetch fetch, BatchVisitor visit)
     {
         SliceCursor cursor = new(fetch.Slices);
         AbortedFilter aborted = new(fetch.Aborted);
@@ -57,5 +69,7 @@ internal sealed class QueueReader(IPartitions led, DecodedBatches decoded, Cance
             cursor.Advance(size, kept: null);
             left -= size;
         }
+
+        return wantsMore;
     }
 }

@@ -11,7 +11,7 @@ internal sealed class TakenBatches
     // Kafka sends all batches between two that it gives out. Here only short runs of them stay.
     private const int BetweenBytesMax = 1024;
 
-    private readonly List<TakenRange> _ranges = [];
+    private readonly List<TakenRange> _ranges = new(1);
     private byte[] _bytes = [];
     private int _length;
     private int _between;

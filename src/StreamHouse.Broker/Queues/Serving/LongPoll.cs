@@ -3,6 +3,7 @@ using StreamHouse.Broker.Remote;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Queues;
+using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Queues.Serving;
@@ -30,39 +31,61 @@ internal sealed class LongPoll(QueueServices services, QueueRoutes routes, TakeR
     private static readonly TimeSpan GatherMax = TimeSpan.FromMilliseconds(250);
 
     private readonly long _began = services.Clock.GetTimestamp();
-    private readonly BrokerErrorCode[] _settled = [.. request.Settlements.Select(static _ => BrokerErrorCode.NotLeader)];
-    private readonly List<TakenRecords> _taken = [];
+    private readonly BrokerErrorCode[] _settled = new BrokerErrorCode[request.Settlements.Count];
+    private readonly int[] _places = new int[request.Settlements.Count];
+    private readonly List<TakenRecords> _taken = new(1);
     private bool _hasSettled;
     private bool _hasPaused;
+    private long _records;
     private int _bytes;
 
     private TimeSpan Elapsed => services.Clock.GetElapsedTime(_began);
 
     private TimeSpan Left => TimeSpan.FromMilliseconds(Math.Max(0, Math.Ceiling((request.Wait - Elapsed).TotalMilliseconds)));
 
+    // The usual take waits only here, for its commit. Each further method that waited with it would cost an allocation.
     public async Task<TakeResult> RunAsync(CancellationToken ct)
     {
-        TimeSpan waited;
-        while (true)
+        if (forwards)
         {
+            await SharedThread.LeaveAsync();
+        }
+
+        _settled.AsSpan().Fill(BrokerErrorCode.NotLeader);
+        TimeSpan waited;
+        do
+        {
+            _taken.Clear();
+            _hasPaused = false;
+            int reserved = await ReserveAsync(ct);
             waited = Elapsed;
-            await TakeWithinBudgetAsync(ct);
-            if (!_hasSettled)
+            try
             {
-                _hasSettled = true;
+                foreach ((ClusterNode? leader, IReadOnlyList<TopicPartition> led) in reserved > 0 ? ByLeader() : [])
+                {
+                    QueueCall call = CallFor(leader, led, reserved);
+                    QueueAnswer answer = await routes.ExchangeAsync(leader, call);
+                    Add(call, answer);
+                    if (_records > 0 && (answer.IsComplete || Elapsed - waited > GatherMax))
+                    {
+                        break;
+                    }
+                }
+            }
+            finally
+            {
+                request.Budget?.Release(reserved - _bytes);
+            }
+
+            if (!_hasSettled && Array.IndexOf(_settled, BrokerErrorCode.NotLeader) >= 0)
+            {
                 await routes.SettleRestAsync(request.Group, request.Settlements, _settled, ct);
             }
-            bool isOver = (Left == TimeSpan.Zero && !_hasPaused) || services.Stopping.IsCancellationRequested;
-            if (isOver || _bytes > 0 || _taken.Exists(IsFinal) || request.Terms.RecordsMax <= 0)
-            {
-                break;
-            }
-            await (_hasPaused ? Task.CompletedTask : AwaitReadyAsync(ct));
-            if (ct.IsCancellationRequested)
-            {
-                break;
-            }
+
+            _hasSettled = true;
         }
+        while (_bytes == 0 && await AwaitNextTryAsync(ct));
+
         return new TakeResult(_settled, _taken) { Waited = waited, Budget = request.Budget };
     }
 
@@ -71,54 +94,71 @@ internal sealed class LongPoll(QueueServices services, QueueRoutes routes, TakeR
 
     private ClusterNode? LeaderOf(TopicPartition partition) => forwards ? routes.LeaderOf(partition) : null;
 
-    private async Task TakeWithinBudgetAsync(CancellationToken ct)
+    private async ValueTask<int> ReserveAsync(CancellationToken ct)
     {
-        _taken.Clear();
-        _hasPaused = false;
         int wanted = (int)Math.Clamp(Math.Min(request.Terms.BytesMax, (long)request.Terms.RecordsMax * RecordBytesMax), 1, BytesMax);
-        int reserved = 0;
+        if (request.Budget is not { } budget)
+        {
+            return wanted;
+        }
+
         try
         {
             // Settlements must not wait for memory, because their locks run.
-            TimeSpan wait = _hasSettled || _settled.Length == 0 ? Left : TimeSpan.Zero;
-            int granted = request.Budget is { } budget ? await budget.ReserveAsync(wanted, wait, ct) : wanted;
-            reserved = Math.Min(wanted, granted);
-            request.Budget?.Release(granted - reserved);
-            await (reserved > 0 ? TakeAsync(reserved) : Task.CompletedTask);
+            int granted = await budget.ReserveAsync(wanted, _hasSettled || _settled.Length == 0 ? Left : TimeSpan.Zero, ct);
+            budget.Release(Math.Max(0, granted - wanted));
+            return Math.Min(wanted, granted);
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
-        }
-        finally
-        {
-            request.Budget?.Release(reserved - _bytes);
+            return 0;
         }
     }
 
-    private async Task TakeAsync(int bytesMax)
+    private QueueCall CallFor(ClusterNode? leader, IReadOnlyList<TopicPartition> led, int bytesMax)
     {
-        (TimeSpan began, long records) = (Elapsed, 0);
-        foreach ((ClusterNode? leader, IReadOnlyList<TopicPartition> led) in ByLeader())
+        int count = 0;
+        for (int i = 0; i < _places.Length && !_hasSettled; i++)
         {
-            QueueCall call = new(request.Group, led)
+            if (IsFor(i, leader))
             {
-                Take = request.Terms with { RecordsMax = (int)(request.Terms.RecordsMax - records), BytesMax = bytesMax - _bytes },
-                HasRecords = records > 0,
-            };
-            int[] chosen = _hasSettled ? [] : [.. Enumerable.Range(0, _settled.Length).Where(i => IsFor(i, leader))];
-            QueueAnswer answer = await routes.ExchangeAsync(leader, call, request.Settlements, chosen, _settled);
-            foreach (TakenRecords taken in answer.Taken)
-            {
-                _taken.Add(Explained(taken));
-                _bytes += taken.Batches.Length;
-                records += taken.Ranges.Sum(static range => range.Last + 1 - range.First);
-            }
-            _hasPaused |= answer.HasPaused && answer.Taken.Count == 0;
-            if (records > 0 && (answer.IsComplete || Elapsed - began > GatherMax))
-            {
-                return;
+                _places[count++] = i;
             }
         }
+
+        return new QueueCall(request.Group, led)
+        {
+            Settlements = count == _places.Length ? request.Settlements : Array.ConvertAll(_places[..count], i => request.Settlements[i]),
+            Take = request.Terms with { RecordsMax = (int)(request.Terms.RecordsMax - _records), BytesMax = bytesMax - _bytes },
+            HasRecords = _records > 0,
+        };
+    }
+
+    private void Add(QueueCall call, QueueAnswer answer)
+    {
+        routes.NoteOutcomes(call, answer, _places, _settled);
+        _hasPaused |= answer.HasPaused && answer.Taken.Count == 0;
+        for (int i = 0; i < answer.Taken.Count; i++)
+        {
+            TakenRecords taken = answer.Taken[i];
+            _taken.Add(Explained(taken));
+            _bytes += taken.Batches.Length;
+            _records += taken.CountRecords();
+        }
+    }
+
+    // Returns false if the request ends without records.
+    private async Task<bool> AwaitNextTryAsync(CancellationToken ct)
+    {
+        bool isOver = (Left == TimeSpan.Zero && !_hasPaused) || services.Stopping.IsCancellationRequested;
+        if (isOver || _taken.Exists(IsFinal) || request.Terms.RecordsMax <= 0)
+        {
+            return false;
+        }
+
+        await SharedThread.LeaveAsync();
+        await (_hasPaused ? Task.CompletedTask : AwaitReadyAsync(ct));
+        return !ct.IsCancellationRequested;
     }
 
     private (ClusterNode?, IReadOnlyList<TopicPartition>)[] ByLeader() => forwards

@@ -14,7 +14,7 @@ namespace StreamHouse.Broker.Queues.Serving;
 /// <summary>Implements <see cref="IQueues"/>. Creations, resets and deletions go to the metadata, where the leaders learn of them.</summary>
 internal sealed class QueueRequests(QueueServices services, QueueRoutes routes, IPartitions partitions, AgentGroupScope scope) : IQueues
 {
-    private long _takes;
+    private readonly TakeRotation _rotation = new(services.Clock);
 
     /// <summary>Whether this is an API server.</summary>
     public required bool ForwardsAll { get; init; }
@@ -32,18 +32,7 @@ internal sealed class QueueRequests(QueueServices services, QueueRoutes routes, 
             throw new BrokerException(BrokerErrorCode.InvalidRequest, "A lock must last from 1 ms to 1 hour.");
         }
 
-        // Takes begin at changing partitions. Otherwise a long first one would starve the others.
-        if (request.Partitions is { Count: > 1 } all)
-        {
-            int first = (int)(StableHash.Mix((ulong)Interlocked.Increment(ref _takes)) % (ulong)all.Count);
-            var rotated = new TopicPartition[all.Count];
-            for (int i = 0; i < rotated.Length; i++)
-            {
-                rotated[i] = all[(first + i) % all.Count];
-            }
-            request = request with { Partitions = rotated };
-        }
-        return new LongPoll(services, routes, request, ForwardsAll || !request.FindsLeaders).RunAsync(ct);
+        return new LongPoll(services, routes, _rotation.Apply(request), ForwardsAll || !request.FindsLeaders).RunAsync(ct);
     }
 
     public async Task<IReadOnlyList<BrokerErrorCode>> SettleAsync(string group, IReadOnlyList<Settlement> settlements, CancellationToken ct)

@@ -5,6 +5,7 @@ using StreamHouse.Broker.Remote;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Queues;
+using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Queues.Serving;
@@ -56,6 +57,7 @@ internal sealed class QueueRoutes(QueueServices services, LedQueues queues, Queu
     /// </summary>
     public async Task SettleRestAsync(string group, IReadOnlyList<Settlement> settlements, BrokerErrorCode[] outcomes, CancellationToken ct)
     {
+        await SharedThread.LeaveAsync();
         long began = services.Clock.GetTimestamp();
         for (bool isFirst = true; Array.IndexOf(outcomes, BrokerErrorCode.NotLeader) >= 0 && (isFirst || MayRetry(began, ct)); isFirst = false)
         {
@@ -63,33 +65,47 @@ internal sealed class QueueRoutes(QueueServices services, LedQueues queues, Queu
             await TaskWaits.AllAsync(
                 Enumerable.Range(0, outcomes.Length).Where(i => outcomes[i] == BrokerErrorCode.NotLeader)
                     .GroupBy(i => LeaderOf(settlements[i].Partition))
-                    .Select(same => ExchangeAsync(same.Key, new QueueCall(group, []), settlements, [.. same], outcomes)));
+                    .Select(same => SettleAtAsync(same.Key, group, settlements, [.. same], outcomes)));
         }
     }
 
-    /// <summary>Sends a call with the chosen settlements, and notes their outcomes. The failure of a call becomes that of all its parts.</summary>
-    public async Task<QueueAnswer> ExchangeAsync(
-        ClusterNode? leader, QueueCall call, IReadOnlyList<Settlement> settlements, int[] chosen, BrokerErrorCode[] outcomes)
+    /// <summary>Sends a call that settles or takes. The failure of a call becomes that of all its parts.</summary>
+    public Task<QueueAnswer> ExchangeAsync(ClusterNode? leader, QueueCall call) =>
+        leader is null ? local.AnswerAsync(call, CancellationToken.None) : ExchangeWithPeerAsync(leader, call);
+
+    /// <summary>Notes the outcome of each of a call's settlements at its place in a request.</summary>
+    public void NoteOutcomes(QueueCall call, QueueAnswer answer, ReadOnlySpan<int> places, BrokerErrorCode[] outcomes)
     {
-        QueueAnswer answer;
+        for (int i = 0; i < call.Settlements.Count; i++)
+        {
+            BrokerErrorCode outcome = answer.Settled[i];
+            outcomes[places[i]] = outcome == BrokerErrorCode.NotLeader ? services.Topics.ExplainNotLed(call.Settlements[i].Partition).Code : outcome;
+        }
+    }
+
+    private async Task<QueueAnswer> SettleAtAsync(
+        ClusterNode? leader, string group, IReadOnlyList<Settlement> all, int[] places, BrokerErrorCode[] outcomes)
+    {
+        QueueCall call = new(group, []) { Settlements = Array.ConvertAll(places, i => all[i]) };
+        QueueAnswer answer = await ExchangeAsync(leader, call);
+        NoteOutcomes(call, answer, places, outcomes);
+        return answer;
+    }
+
+    private async Task<QueueAnswer> ExchangeWithPeerAsync(ClusterNode leader, QueueCall call)
+    {
         try
         {
-            answer = await AskAsync(leader, call with { Settlements = Array.ConvertAll(chosen, i => settlements[i]) }, CancellationToken.None);
+            return await AskAsync(leader, call, CancellationToken.None);
         }
         catch (BrokerException e)
         {
-            answer = new QueueAnswer
+            return new QueueAnswer
             {
-                Settled = Array.ConvertAll(chosen, _ => e.Code),
+                Settled = [.. call.Settlements.Select(_ => e.Code)],
                 Taken = [.. call.Partitions.Select(partition => new TakenRecords(partition) { Error = e.Code, Message = e.Message })],
             };
         }
-        for (int i = 0; i < chosen.Length; i++)
-        {
-            (BrokerErrorCode outcome, TopicPartition partition) = (answer.Settled[i], settlements[chosen[i]].Partition);
-            outcomes[chosen[i]] = outcome == BrokerErrorCode.NotLeader ? services.Topics.ExplainNotLed(partition).Code : outcome;
-        }
-        return answer;
     }
 
     private bool MayRetry(long began, CancellationToken ct) =>

@@ -43,7 +43,7 @@ internal sealed class QueuePage(long number)
         Span<QueueRange> ranges = Span;
         for (int i = IndexOf(first); i < ranges.Length && ranges[i].First < end; i++)
         {
-            if ((ranges[i].Kinds & QueueRange.Bit(kind)) != 0)
+            if (ranges[i].MayBe(kind) && (ranges[i].Kinds & QueueRange.Bit(kind)) != 0)
             {
                 return ranges[i].Within(first, end);
             }

@@ -45,7 +45,7 @@ internal sealed class QueuePages(FailureLatch latch)
         }
         SortedSet<long> having = _having[(int)kind];
         (long number, long last) = (Math.Max(first / QueuePage.Offsets, having.Min), Math.Min((end - 1) / QueuePage.Offsets, having.Max));
-        if (number <= last && _pages.GetValueOrDefault(number)?.Find(kind, first, end) is { } near)
+        if (number <= last && _pages.TryGetValue(number, out QueuePage? page) && page.Find(kind, first, end) is { } near)
         {
             return near;
         }

@@ -45,7 +45,7 @@ internal readonly record struct QueueRange(long First, int Count, RangeState Sta
 
     public byte Deliveries { get; init; }
 
-    /// <summary>When a ready range is due by the wall clock, or 0 if it is due. When a lock ends by the monotonic clock. In ms.</summary>
+    /// <summary>A ready range has its due time in ms on the wall clock, or 0. A held one has its lock's monotonic end.</summary>
     public long Time { get; init; }
 
     public long Holder { get; init; }
@@ -77,6 +77,9 @@ internal readonly record struct QueueRange(long First, int Count, RangeState Sta
     };
 
     public static int Bit(RangeKind kind) => 1 << (int)kind;
+
+    /// <summary>Quickly rules out the finished and the held ranges, which most searches must pass.</summary>
+    public bool MayBe(RangeKind kind) => kind == RangeKind.Takeable ? State == RangeState.Ready : State != RangeState.Finished;
 
     /// <summary>Its part between two offsets.</summary>
     public QueueRange Within(long first, long end) =>

@@ -193,7 +193,7 @@ internal sealed class QueueState
         return records;
     }
 
-    /// <summary>Gives up the records below the log's start. A worker can still finish those that it holds.</summary>
+    /// <summary>Counts the open records below the log's start as expired. A worker can still finish those that it holds.</summary>
     public void ExpireBelow(long logStart)
     {
         long records = FinishUnheld(0, logStart) + Math.Max(0, logStart - Cursor);
