@@ -73,6 +73,19 @@ public sealed class ColdClusterTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_queue_gets_old_records_from_the_leader_even_through_the_cold_server()
+    {
+        await using StreamHouseClient client = await StartAsync("Fetch:ColdAfter=0s");
+        await using StreamHouseClient cold = _cluster.Connect("cold");
+        await client.Queues.CreateAsync(Name, "jobs", ct: Ct);
+        int taken = 0;
+
+        await Eventually.TrueAsync(async () => (taken += (await cold.Queues.ReceiveAsync(Name, "jobs", 100, ct: Ct)).Count) == Records * Partitions);
+
+        (await MetricAsync(Node, "cold_redirects_total"), await MetricAsync(Cold, "read_records_total")).ShouldBe((0, 0));
+    }
+
+    [Fact]
     public async Task Young_records_come_from_the_leader_and_every_list_shows_the_cold_server()
     {
         await using StreamHouseClient client = await StartAsync();

@@ -4,6 +4,7 @@ using Grpc.Net.Client;
 using Npgsql;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Cli.Shell;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Objects;
@@ -56,6 +57,27 @@ public sealed class MigrationTests(S3Gateway gateway, OldServer old) : IClassFix
         (await rig.MigrateAsync()).Output.ShouldContain("complete already");
         (await channel.FetchAsync("orders", 0, 3)).ShouldBe([(3L, "d")]);
         await rig.RefusedAsync("it changed the records of topic 'orders'", "--undo");
+    }
+
+    [Fact]
+    public async Task A_queue_moves_with_its_settings_its_locks_and_its_dead_records()
+    {
+        await using MigrationRig rig = await MigrationRig.CreateAsync(gateway, old.Drained);
+        IReadOnlyList<ReceivedRecord> taken;
+        await using (ServerProcess server = await TestSite.Busy.In(rig.Data).StartProcessAsync())
+        {
+            await using StreamHouseClient before = new(server.Grpc.ToString());
+            await before.Queues.CreateAsync("orders", "jobs", new Dictionary<string, string> { ["share.delivery.count.limit"] = "7" }, Ct);
+            taken = await before.Queues.ReceiveAsync("orders", "jobs", 100, Eventually.Limit, TimeSpan.FromHours(1), Ct);
+            await before.Queues.RejectAsync("orders", "jobs", [taken[0].Receipt], Ct);
+        }
+
+        await rig.MigrateAsync();
+
+        await using StreamHouseClient after = new((await rig.StartFleetAsync()).Grpc.ToString());
+        QueueInfo queue = await after.Queues.DescribeAsync("orders", "jobs", Ct);
+        (queue.Counts.Held, queue.Counts.Dead, queue.Settings["share.delivery.count.limit"]).ShouldBe((taken.Count - 1, 1, "7"));
+        (await after.Queues.RenewAsync("orders", "jobs", [taken[1].Receipt], ct: Ct))[0].Error.ShouldBeNull();
     }
 
     [Fact]

@@ -41,6 +41,28 @@ public sealed class ActiveActiveTests
     }
 
     [Fact]
+    public async Task The_queue_of_each_region_delivers_every_record()
+    {
+        await using RegionRig rig = await TestSite.Quiet.With(BackgroundWork.AllButRetention).StartRegionsAsync();
+        await CreateTopicsAsync(rig);
+        await rig.East.RunAsync("produce lww --key a east");
+        await rig.West.RunAsync("produce lww --key b west");
+
+        foreach (QueueClient queues in rig.All.Select(region => region.Client.Queues))
+        {
+            await queues.CreateAsync("lww", "jobs", ct: Ct);
+            List<char> keys = [];
+            while (keys.Count < 2)
+            {
+                ReceivedRecord job = (await queues.ReceiveAsync("lww", "jobs", 1, Eventually.Limit, ct: Ct)).ShouldHaveSingleItem();
+                await queues.AcknowledgeAsync("lww", "jobs", [job.Receipt], Ct);
+                keys.Add((char)job.Record.Key!.Value.Span[0]);
+            }
+            keys.ShouldBe(['a', 'b'], ignoreOrder: true);
+        }
+    }
+
+    [Fact]
     public async Task Bad_records_and_settings_are_refused()
     {
         await using RegionRig rig = await TestSite.Quiet.With(BackgroundWork.AllButRetention).StartRegionsAsync();
