@@ -5,6 +5,7 @@ using StreamHouse.Cli.Cluster;
 using StreamHouse.Cli.Completion;
 using StreamHouse.Cli.Consuming;
 using StreamHouse.Cli.Cost;
+using StreamHouse.Cli.Discovery;
 using StreamHouse.Cli.Groups;
 using StreamHouse.Cli.Mirrors;
 using StreamHouse.Cli.NodeLogs;
@@ -137,6 +138,7 @@ internal static class Streamctl
             GroupCommands.Build(globals, terminal),
             new QueueCommands(globals, terminal).Build(),
             TransactionCommands.Build(globals, terminal),
+            ServiceCommands.Build(globals, terminal),
             SegmentCommands.Build(globals, terminal),
             WalCommands.Build(terminal),
             StatusCommand.Build(globals, terminal),

@@ -64,6 +64,7 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
         Schemas = new SchemaAdmin(caller);
         Partitions = new PartitionReader(caller);
         Queues = new QueueClient(caller);
+        Services = new ServiceDirectory(_transport, caller, _options.CallTimeout, clock, logs.CreateLogger<ServiceDirectory>());
     }
 
     /// <summary>Manages topics, groups and offsets.</summary>
@@ -111,9 +112,14 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
     /// <summary>Work queues: their administration, and single records with receipts.</summary>
     public QueueClient Queues { get; }
 
+    /// <summary>Registers, discovers and watches the instances of your own services.</summary>
+    public ServiceDirectory Services { get; }
+
     internal TimeProvider Clock => _clock;
 
     internal ConsumerOptions ConsumerDefaults => _options.Consumer;
+
+    internal ProducerOptions ProducerDefaults => _options.Producer;
 
     /// <summary>Creates a producer. Disposing of it delivers the records it still buffers.</summary>
     /// <param name="options">The producer's options; null uses <see cref="StreamHouseClientOptions.Producer"/>.</param>

@@ -80,7 +80,7 @@ public static class StreamHouseConsumerServices
     }
 
     // Returns the plan of the worker with this name. The first call registers the worker and its health check.
-    private static TPlan WorkerOf<TPlan, TWorker>(
+    internal static TPlan WorkerOf<TPlan, TWorker>(
         IServiceCollection services, string name, string? client, TPlan plan, Func<IServiceProvider, StreamHouseClient, TPlan, TWorker> create)
         where TPlan : class
         where TWorker : class, IHostedService, IHealthCheck
@@ -98,7 +98,7 @@ public static class StreamHouseConsumerServices
         TWorker Find(IServiceProvider provider) => provider.GetRequiredKeyedService<TWorker>(name);
     }
 
-    private static StreamHouseClient ClientOf(IServiceProvider provider, string? name) =>
+    internal static StreamHouseClient ClientOf(IServiceProvider provider, string? name) =>
         (name is null ? provider.GetService<StreamHouseClient>() : provider.GetKeyedService<StreamHouseClient>(name))
-            ?? throw new InvalidOperationException($"A consumer needs a client. Call AddStreamHouse({(name is null ? "" : $"\"{name}\"")}).");
+            ?? throw new InvalidOperationException($"The client is missing. Call AddStreamHouse({(name is null ? "" : $"\"{name}\"")}).");
 }

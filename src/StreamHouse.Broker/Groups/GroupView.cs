@@ -13,8 +13,10 @@ internal static class GroupView
         List<GroupMember> members = new(rebalance.Members.Count);
         foreach (Member m in rebalance.Members.All)
         {
-            members.Add(new GroupMember(
-                m.Id, m.InstanceId, m.ClientId, m.ClientHost, isChosen ? m.MetadataOf(rebalance.Protocol) : default, m.Assignment));
+            // A service keeps its addresses during a rebalance, which can wait a whole session for a dead member.
+            ReadOnlyMemory<byte> metadata = isChosen ? m.MetadataOf(rebalance.Protocol)
+                : rebalance.ProtocolType == ServiceProtocol.ProtocolType ? m.Protocols[0].Metadata : default;
+            members.Add(new GroupMember(m.Id, m.InstanceId, m.ClientId, m.ClientHost, metadata, m.Assignment));
         }
         return new GroupDescription
         {

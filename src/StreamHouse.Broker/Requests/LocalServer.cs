@@ -50,6 +50,7 @@ internal sealed class LocalServer(
         IEnumerable<PartitionStatus> known = offsets.Select(o => o.Partition).Distinct().Where(catalog.Contains).Select(led.Describe);
         Dictionary<TopicPartition, PartitionStatus> partitions = (await marks.ReadAsync([.. known], ct)).ToDictionary(p => p.Partition);
         GroupLag lag = GroupLag.Of(offsets, partitions.GetValueOrDefault);
-        return new BrokerUsage(objects.Objects, objects.Bytes, (await groups.ListGroupsAsync(ct)).Count, lag);
+        int readers = (await groups.ListGroupsAsync(ct)).Count(group => group.ProtocolType != ServiceProtocol.ProtocolType);
+        return new BrokerUsage(objects.Objects, objects.Bytes, readers, lag);
     });
 }

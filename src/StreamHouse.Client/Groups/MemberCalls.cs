@@ -18,6 +18,17 @@ internal sealed class MemberCalls(IClientTransport transport, string group, Grou
     /// <summary>Joins, and waits for the next generation.</summary>
     public Task<JoinGroupResponse> JoinAsync(string memberId, Subscription subscription, CancellationToken ct)
     {
+        IEnumerable<GroupProtocol> protocols = options.Strategies.Select(strategy => new GroupProtocol
+        {
+            Name = ConsumerProtocol.NameOf(strategy),
+            Metadata = UnsafeByteOperations.UnsafeWrap(ConsumerProtocol.Write(subscription, strategy)),
+        });
+        return JoinAsync(memberId, ConsumerProtocol.ProtocolType, protocols, ct);
+    }
+
+    /// <summary>Joins a group of any protocol type, and waits for the next generation.</summary>
+    public Task<JoinGroupResponse> JoinAsync(string memberId, string protocolType, IEnumerable<GroupProtocol> protocols, CancellationToken ct)
+    {
         JoinGroupRequest request = new()
         {
             Group = group,
@@ -25,19 +36,12 @@ internal sealed class MemberCalls(IClientTransport transport, string group, Grou
             ClientId = options.ClientId,
             SessionTimeoutMs = (int)options.SessionTimeout.TotalMilliseconds,
             RebalanceTimeoutMs = (int)Math.Ceiling(options.RebalanceTimeout.TotalMilliseconds),
-            ProtocolType = ConsumerProtocol.ProtocolType,
+            ProtocolType = protocolType,
+            Protocols = { protocols },
         };
         if (options.InstanceId is { } instance)
         {
             request.InstanceId = instance;
-        }
-        foreach (AssignmentStrategy strategy in options.Strategies)
-        {
-            request.Protocols.Add(new GroupProtocol
-            {
-                Name = ConsumerProtocol.NameOf(strategy),
-                Metadata = UnsafeByteOperations.UnsafeWrap(ConsumerProtocol.Write(subscription, strategy)),
-            });
         }
         return transport.CallAsync(GroupService.Join, request, options.RebalanceTimeout + Grace, ct);
     }

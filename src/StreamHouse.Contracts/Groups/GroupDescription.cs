@@ -60,6 +60,12 @@ public sealed record GroupFilter
     /// <summary>Matches every group.</summary>
     public static GroupFilter All { get; } = new();
 
+    /// <summary>Matches the groups that read records.</summary>
+    public static GroupFilter WithoutServices { get; } = new() { HidesServices = true };
+
+    /// <summary>Whether the groups of <see cref="ServiceProtocol"/> match only if <see cref="ProtocolTypes"/> names their type.</summary>
+    public bool HidesServices { get; init; }
+
     /// <summary>The states to match.</summary>
     public IReadOnlySet<GroupState>? States { get; init; }
 
@@ -67,7 +73,8 @@ public sealed record GroupFilter
     public IReadOnlySet<string>? ProtocolTypes { get; init; }
 
     internal bool Allows(GroupListing group) =>
-        (States?.Contains(group.State) ?? true) && (ProtocolTypes?.Contains(group.ProtocolType) ?? true);
+        (States?.Contains(group.State) ?? true)
+        && (ProtocolTypes?.Contains(group.ProtocolType) ?? !(HidesServices && group.ProtocolType == ServiceProtocol.ProtocolType));
 }
 
 /// <summary>A group and its members.</summary>

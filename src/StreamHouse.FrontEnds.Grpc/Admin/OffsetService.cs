@@ -126,7 +126,7 @@ internal sealed class OffsetService(IBroker broker)
     {
         ListGroupsResponse response = new();
         response.Groups.AddRange(
-            (await broker.Groups.ListAsync(GroupFilter.All, ct)).Select(g => g.Group).Where(g => caller.May(Right.ListGroup, g)));
+            (await broker.Groups.ListAsync(GroupFilter.WithoutServices, ct)).Select(g => g.Group).Where(g => caller.May(Right.ListGroup, g)));
         return response;
     }
 

@@ -105,7 +105,7 @@ internal sealed class GroupOffsetService(IBroker broker)
 
     public async Task<ListConsumerGroupsResponse> ListAsync(ListConsumerGroupsRequest request, Caller caller, CancellationToken ct)
     {
-        GroupFilter filter = new()
+        GroupFilter filter = GroupFilter.WithoutServices with
         {
             States = request.States.Count == 0 ? null : request.States.Select(StateOf).ToHashSet(),
             ProtocolTypes = request.ProtocolTypes.Count == 0 ? null : request.ProtocolTypes.ToHashSet(StringComparer.Ordinal),

@@ -27,7 +27,7 @@ internal static class GroupEndpoints
 
     private static async Task<IResult> ListAsync(string? state, string? protocolType, HttpContext context, IBroker broker, CancellationToken ct)
     {
-        GroupFilter filter = new()
+        GroupFilter filter = GroupFilter.WithoutServices with
         {
             States = state is null ? null : new HashSet<GroupState> { StateOf(state) },
             ProtocolTypes = protocolType is null ? null : new HashSet<string>(StringComparer.Ordinal) { protocolType },

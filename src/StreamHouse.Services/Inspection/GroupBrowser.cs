@@ -24,7 +24,7 @@ internal sealed class GroupBrowser(IBroker broker, Caller caller)
     public async Task<IReadOnlyList<FoundGroup>> SearchAsync(GroupQuery query, int? limit, CancellationToken ct)
     {
         Page page = Page.Of(0, limit, RowsMax);
-        IEnumerable<GroupListing> matches = (await broker.Groups.ListAsync(GroupFilter.All, ct)).Where(g =>
+        IEnumerable<GroupListing> matches = (await broker.Groups.ListAsync(GroupFilter.WithoutServices, ct)).Where(g =>
             string.CompareOrdinal(g.Group, query.After) > 0 && g.Group.Contains(query.Search, StringComparison.OrdinalIgnoreCase)
             && caller.May(Right.DescribeGroup, g.Group));
         List<GroupListing> measured = [.. query is { IsByLag: false, Topic: null } ? page.Cut(matches) : matches.Take(MeasuredGroupsMax + 1)];
