@@ -41,6 +41,7 @@
 #   regions    mirrors and active-active topics beside a librdkafka loop and JetStream; bench/regions.sh says what it needs
 #   split      a split under 20,000 records/s of librdkafka, beside CreatePartitions; ten rounds take about four minutes
 #   queues     work queues beside JetStream and RabbitMQ; bench/queues.sh says what it needs
+#   outbox     the relay of an outbox in PostgreSQL
 #   registry   look-ups of schemas, the checks of produced records, and the memory of 100,000 versions; needs wrk
 set -euo pipefail
 cd "$(dirname "$0")"
@@ -58,7 +59,7 @@ done
 
 case $only in
   fleet | api | requests | merging | compaction | scaling | puts | telemetry | rights | zones | txn | cluster | console | search) ;;
-  balance | quorum | everyday | checkpoints | backups | cold | regions | split | queues | registry | raft) ;;
+  balance | quorum | everyday | checkpoints | backups | cold | regions | split | queues | outbox | registry | raft) ;;
   *)
     [[ $only, =~ ^(,|((throughput|latency|dotnet|coordinating|idle|tls|confluent|tail|growth|disk|bucket|bare),)+)$ ]] || usage
     exec bench/against.sh "$rounds" "$only" "${others[@]}" ;;

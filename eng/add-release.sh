@@ -24,7 +24,7 @@ git archive "$commit" | tar -x -C "$work/source"
 build() { eng/dotnet.sh build "$@" --configuration Release --verbosity quiet -p:RunAnalyzers=false; }
 if [ -z "$programs" ]; then
   programs=$work/programs
-  for project in Server Cli Raft.Hosting Testing Client.Schemas Aspire.Client Aspire.Hosting; do
+  for project in Server Cli Raft.Hosting Testing Client.Schemas Client.EntityFrameworkCore Aspire.Client Aspire.Hosting; do
     [ ! -d "$work/source/src/StreamHouse.$project" ] || build "$work/source/src/StreamHouse.$project" --output "$programs" "-p:SourceRevisionId=$commit"
   done
 fi

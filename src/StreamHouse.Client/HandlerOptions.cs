@@ -46,6 +46,8 @@ public sealed class HandlerOptions
     /// <summary>The name that <c>AddStreamHouse</c> has given the client, or null.</summary>
     public string? ClientName { get; set; }
 
+    internal IRecordInbox? Inbox { get; set; }
+
     internal void Validate(string topic)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(Parallelism, 1);

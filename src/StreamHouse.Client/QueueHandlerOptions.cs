@@ -46,4 +46,6 @@ public sealed class QueueHandlerOptions
 
     /// <inheritdoc cref="HandlerOptions.ClientName"/>
     public string? ClientName { get; set; }
+
+    internal IRecordInbox? Inbox { get; set; }
 }

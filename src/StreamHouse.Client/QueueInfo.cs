@@ -28,7 +28,10 @@ public sealed record QueueRecordCounts(long Ready, long Held, long Waiting, long
 }
 
 /// <summary>A record that a queue has locked for the caller. Its receipt settles it. The count of deliveries includes this one.</summary>
-public sealed record ReceivedRecord(ConsumedRecord Record, string Receipt, int Deliveries, TimeSpan LockDuration);
+public sealed record ReceivedRecord(ConsumedRecord Record, string Receipt, int Deliveries, TimeSpan LockDuration)
+{
+    internal Guid TopicId { get; init; }
+}
 
 /// <summary>The outcome for one receipt. The error is null after a success.</summary>
 public sealed record ReceiptResult(string Receipt, StreamHouseException? Error);

@@ -62,11 +62,8 @@ public static class TypedProducing
     [OverloadResolutionPriority(-1)]
     public static ValueTask<RecordMetadata> SendAsync<TKey, TValue>(
         this IProducer producer, string topic, TKey key, TValue value, DateTimeOffset deliverAt, ReadOnlySpan<RecordHeader> headers = default,
-        CancellationToken ct = default)
-    {
-        string due = Math.Max(0, deliverAt.ToUnixTimeMilliseconds()).ToString(CultureInfo.InvariantCulture);
-        return producer.SendAsync(topic, key, value, [.. headers, RecordHeader.FromText(QueueClient.DeliverAtHeader, due)], ct: ct);
-    }
+        CancellationToken ct = default) =>
+        producer.SendAsync(topic, key, value, [.. headers, ScheduleOf(deliverAt)], ct: ct);
 
     /// <summary>Schedules a record whose key is a string or null.</summary>
     [OverloadResolutionPriority(-1)]
@@ -124,6 +121,9 @@ public static class TypedProducing
         this IProducer producer, string topic, TKey key, CancellationToken ct = default) =>
         producer.SendAsync<TKey, string?>(topic, key, null, ct);
 
+    internal static RecordHeader ScheduleOf(DateTimeOffset deliverAt) =>
+        RecordHeader.FromText(QueueClient.DeliverAtHeader, Math.Max(0, deliverAt.ToUnixTimeMilliseconds()).ToString(CultureInfo.InvariantCulture));
+
     private static async ValueTask<RecordMetadata> SendInLineAsync<TKey, TValue>(
         IProducer producer, IAsyncRecordSerializer serializer, string topic, TKey key, TValue value, RecordHeader[] headers,
         DateTimeOffset? timestamp, int? partition, CancellationToken ct) => await (await SendLine.SendAsync(
@@ -137,7 +137,7 @@ public static class TypedProducing
         (k, v) => producer.EnqueueAsync(topic, BytesOf(k), BytesOf(v), headers, timestamp, partition, ct), ct).OffContext()).OffContext();
 
     // The caller may reuse the memory of a header while its record waits.
-    private static RecordHeader[] CopyOf<TKey, TValue>(ReadOnlySpan<RecordHeader> headers, IAsyncRecordSerializer serializer, TKey key, TValue value)
+    internal static RecordHeader[] CopyOf<TKey, TValue>(ReadOnlySpan<RecordHeader> headers, IRecordSerializer serializer, TKey key, TValue value)
     {
         RecordHeader[] copies = headers.IsEmpty ? [] : new RecordHeader[headers.Length];
         int count = 0;

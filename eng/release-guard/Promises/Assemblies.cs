@@ -9,6 +9,7 @@ public static class Assemblies
     [
         "StreamHouse.Client", "StreamHouse.Hosting", "StreamHouse.Raft", "StreamHouse.Raft.Hosting", "StreamHouse.Records", "StreamHouse.Rpc",
         "StreamHouse.Testing", "StreamHouse.Client.Schemas", "StreamHouse.Aspire.Client", "StreamHouse.Aspire.Hosting",
+        "StreamHouse.Client.EntityFrameworkCore",
     ];
 
     /// <summary>Whether an assembly is one of the packages for other programs.</summary>

@@ -54,6 +54,13 @@ internal sealed class HandlerCalls
         static ReadOnlyMemory<byte>? Copy(OptionalBytes bytes) => bytes.IsNull ? default(ReadOnlyMemory<byte>?) : bytes.ToArray();
     }
 
+    private static Task HandleAsync(HandlerRoute route, object handler, object record, CancellationToken ct) =>
+        route.Options.AttemptTimeout is { } timeout ? HandleWithinAsync(route, handler, record, timeout, ct) : route.HandleAsync(handler, record, ct);
+
+    // A lambda in TryAsync would allocate for records without an inbox too.
+    private static Func<Task> CallOf(HandlerRoute route, object handler, object record, CancellationToken ct) =>
+        () => HandleAsync(route, handler, record, ct);
+
     // It waits for a handler that ignores its token. Otherwise two records of a key would overlap.
     private static async Task HandleWithinAsync(HandlerRoute route, object handler, object record, TimeSpan timeout, CancellationToken ct)
     {
@@ -73,7 +80,7 @@ internal sealed class HandlerCalls
 
     /// <summary>Returns null after a success.</summary>
     /// <exception cref="UnreadableRecordException">The program has the wrong serializer, so no record would succeed.</exception>
-    public async Task<Failure?> TryAsync(TopicPartition partition, RecordRun run, int index, int attempt, CancellationToken ct)
+    public async Task<Failure?> TryAsync(Guid topicId, TopicPartition partition, RecordRun run, int index, int attempt, CancellationToken ct)
     {
         using Activity? span = ClientSpans.AreOn ? StoredAt(partition, run, index).StartProcessing() : null;
         Step step = Step.Reading;
@@ -91,9 +98,15 @@ internal sealed class HandlerCalls
                 await using ConfiguredAsyncDisposable closing = scope.ConfigureAwait(false);
                 object handler = scope.ServiceProvider.GetRequiredService(route.HandlerType);
                 step = Step.Handling;
-                await (route.Options.AttemptTimeout is { } timeout
-                    ? HandleWithinAsync(route, handler, record, timeout, ct)
-                    : route.HandleAsync(handler, record, ct)).OffContext();
+                if (route.Options.Inbox is not { } inbox)
+                {
+                    await HandleAsync(route, handler, record, ct).OffContext();
+                    continue;
+                }
+                RecordRun.Entry entry = run[index];
+                string? tombstoneOf = entry.ValueBytes < 0 ? NamedType.Of(route.ValueType).Name : null;
+                InboxDelivery delivery = new(_group, topicId, partition, entry.Offset, entry.Headers ?? HeaderList.None, tombstoneOf);
+                await inbox.HandleOnceAsync(scope.ServiceProvider, delivery, CallOf(route, handler, record, ct), ct).OffContext();
             }
             return null;
         }
@@ -101,6 +114,10 @@ internal sealed class HandlerCalls
         {
             span?.SetTag(MessagingTags.Error, MessagingTags.TypeOf(e)).SetStatus(ActivityStatusCode.Error, e.Message);
             HandlerOptions options = route?.Options ?? _shared;
+            if (e is InboxUnavailableException)
+            {
+                return new Failure(Step.Creating, e, options);
+            }
             if (step != Step.Reading)
             {
                 return new Failure(step, e, options);

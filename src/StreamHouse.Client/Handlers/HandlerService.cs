@@ -27,6 +27,7 @@ internal sealed class HandlerService : BackgroundService, IRebalanceListener, IH
     private readonly DeadLetters _deadLetters;
     private readonly RecordAttempts _attempts;
     private volatile string? _readFailure;
+    private Guid _topicId;
 
     public HandlerService(IServiceProvider services, StreamHouseClient client, HandlerSet handlers)
     {
@@ -110,6 +111,7 @@ internal sealed class HandlerService : BackgroundService, IRebalanceListener, IH
         Consumer consumer = _client.CreateConsumer(_reading with { TopicId = ByteString.CopyFrom(id.ToByteArray(bigEndian: true)) });
         await using ConfiguredAsyncDisposable closing = ((IAsyncDisposable)consumer).OffContext();
         (consumer.WaitForRoom, _readFailure) = (lanes.WaitForRoomAsync, null);
+        _topicId = id;
         consumer.Subscribe([_topic], this);
         try
         {
@@ -156,7 +158,8 @@ internal sealed class HandlerService : BackgroundService, IRebalanceListener, IH
         _readFailure = cause;
     }
 
-    private PartitionProgress ProgressOf(int partition) => _partitions.GetOrAdd(partition, static (number, topic) => new(new(topic, number)), _topic);
+    private PartitionProgress ProgressOf(int partition) =>
+        _partitions.GetOrAdd(partition, static (number, service) => new(new(service._topic, number)) { TopicId = service._topicId }, this);
 
     // The consumer calls no listener meanwhile, and counts the batch as done only afterwards.
     private void Dispatch(Consumer consumer, ConsumedBatch batch, Lanes lanes)

@@ -16,6 +16,8 @@ internal sealed class PartitionProgress(TopicPartition partition)
 
     public TopicPartition Partition => partition;
 
+    public Guid TopicId { get; init; }
+
     /// <summary>Ends the waits between attempts.</summary>
     public CancellationToken Leaving => _leaving.Token;
 

@@ -108,7 +108,7 @@ internal sealed class QueueDeliveries(HandlerSet handlers, HandlerCalls calls, Q
             string cause;
             try
             {
-                Failure? failure = await calls.TryAsync(PartitionOf(received), run, 0, received.Deliveries, ct).OffContext();
+                Failure? failure = await calls.TryAsync(received.TopicId, PartitionOf(received), run, 0, received.Deliveries, ct).OffContext();
                 if (failure is not { Step: Step.Fetching or Step.Creating })
                 {
                     return failure;

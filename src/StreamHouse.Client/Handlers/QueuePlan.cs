@@ -35,6 +35,7 @@ internal sealed class QueuePlan(string topic, string group)
             Parallelism = options.Parallelism,
             AttemptTimeout = options.AttemptTimeout,
             IsRetriable = options.IsRetriable,
+            Inbox = options.Inbox,
             SkipOtherTypes = options.SkipOtherTypes,
             StopTimeout = options.StopTimeout,
             DeadLetterTopic = options.DeadLetterTopic is "" ? null : options.DeadLetterTopic,

@@ -140,9 +140,10 @@ internal sealed class QueueWorker : BackgroundService, IHealthCheck
         (_failure, _hasBacklog) = (null, response.Records.Count == free);
         _backoff.Reset();
         Complete(pending, response.Results);
+        Guid topicId = response.TopicId.IsEmpty ? Guid.Empty : new(response.TopicId.Span, bigEndian: true);
         foreach (ReceiveResponse.Types.Entry entry in response.Records)
         {
-            _ = _deliveries.RunAsync(QueueConversions.Of(_topic, entry), lockedAt, response.Renews, cancelled);
+            _ = _deliveries.RunAsync(QueueConversions.Of(_topic, entry) with { TopicId = topicId }, lockedAt, response.Renews, cancelled);
         }
     }
 

@@ -93,5 +93,5 @@ internal sealed class RecordAttempts(string group, HandlerCalls calls, DeadLette
     }
 
     private Task<Failure?> TryAsync(PartitionProgress progress, RecordRun run, int index, int attempt) =>
-        calls.TryAsync(progress.Partition, run, index, attempt, progress.Cancelled);
+        calls.TryAsync(progress.TopicId, progress.Partition, run, index, attempt, progress.Cancelled);
 }

@@ -37,7 +37,8 @@ internal sealed class QueueService(IBroker broker, ConsumeOptions options, Respo
 
     public override async Task<ReceiveResponse> Receive(ReceiveRequest request, ServerCallContext context)
     {
-        QueueReceiver receiver = new(broker, context.Caller(), request.Group, await broker.RequireAsync(request.Topic));
+        TopicDescription topic = await broker.RequireAsync(request.Topic);
+        QueueReceiver receiver = new(broker, context.Caller(), request.Group, topic);
         ReceiveTerms terms = new(
             request.MaxRecords == 0 ? 1 : request.MaxRecords,
             TimeSpan.FromMilliseconds(Math.Min(request.MaxWaitMs, options.WaitMax.TotalMilliseconds)),
@@ -52,6 +53,7 @@ internal sealed class QueueService(IBroker broker, ConsumeOptions options, Respo
         response.Results.Add(QueueMessages.Of(results));
         response.WaitedMs = (long)waited.TotalMilliseconds;
         response.Renews = new QueueRules(broker.Cluster.Settings.Groups.Of(request.Group)).Renews;
+        response.TopicId = TopicLookup.BytesOf(topic.Id);
         return response;
 
         long Add(in Records.Record record, TakenRecords from, string receipt, int deliveries)

@@ -1,0 +1,51 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Storage;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using StreamHouse.Client.EntityFrameworkCore;
+
+namespace StreamHouse.ShopService;
+
+/// <summary>Places orders for a few customers that all instances share. Every third order is rolled back after its save.</summary>
+internal static class Selling
+{
+    public static async Task RunAsync(IHost host)
+    {
+        Task closing = Task.Run(Console.ReadLine);
+        for (int turn = 0; !closing.IsCompleted; turn++)
+        {
+            await using AsyncServiceScope scope = host.Services.CreateAsyncScope();
+            ShopDb db = scope.ServiceProvider.GetRequiredService<ShopDb>();
+            try
+            {
+                await (turn % 3 == 0 ? PlaceAsync(db) : db.Database.CreateExecutionStrategy().ExecuteAsync(() => PlaceAsync(db, turn % 3 == 1)));
+            }
+            catch (Exception e)
+            {
+                // The database is away, or another instance has taken the number.
+                await Console.Error.WriteLineAsync($"An order failed: {e.GetBaseException().Message}");
+            }
+            await Task.Delay(100);
+        }
+        await Console.Error.WriteLineAsync("The shop is closed.");
+        await Task.Run(Console.In.ReadToEnd);
+    }
+
+    private static async Task PlaceAsync(ShopDb db)
+    {
+        string customer = $"customer-{Random.Shared.Next(8)}";
+        db.Place(customer, 1 + await db.Orders.CountAsync(order => order.Customer == customer));
+        await db.SaveAndPublishAsync();
+    }
+
+    private static async Task PlaceAsync(ShopDb db, bool commits)
+    {
+        db.ChangeTracker.Clear();
+        await using IDbContextTransaction transaction = await db.Database.BeginTransactionAsync();
+        await PlaceAsync(db);
+
+        // A kill often meets the open transaction.
+        await Task.Delay(Random.Shared.Next(100));
+        await (commits ? transaction.CommitAsync() : transaction.RollbackAsync());
+    }
+}

@@ -1,0 +1,44 @@
+using Microsoft.EntityFrameworkCore;
+using StreamHouse.Client;
+using StreamHouse.Client.EntityFrameworkCore;
+
+namespace StreamHouse.ShopService;
+
+/// <summary>A customer's orders are numbered in the order of their commits.</summary>
+[PrimaryKey(nameof(Customer), nameof(Number))]
+public sealed record Order(string Customer, int Number, Guid Id);
+
+/// <summary>Its key comes from the database, so an order that is handled twice gets two.</summary>
+public sealed class Invoice
+{
+    public int Id { get; set; }
+
+    public Guid Order { get; set; }
+}
+
+public sealed class ShopDb(DbContextOptions<ShopDb> options) : DbContext(options)
+{
+    public DbSet<Order> Orders => Set<Order>();
+
+    public DbSet<Invoice> Invoices => Set<Invoice>();
+
+    public Order Place(string customer, int number)
+    {
+        Order order = new(customer, number, Guid.NewGuid());
+        Orders.Add(order);
+        this.Publish("orders", customer, order);
+        return order;
+    }
+
+    protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddStreamHouseTables();
+}
+
+public sealed class Billing(ShopDb db) : IRecordHandler<Order>
+{
+    public Task HandleAsync(ConsumedRecord<Order> record, CancellationToken ct)
+    {
+        db.Invoices.Add(new Invoice { Order = record.Value.Id });
+        db.Publish("invoices", record.Key, record.Value);
+        return Task.CompletedTask;
+    }
+}

@@ -1,0 +1,16 @@
+namespace StreamHouse.Client.EntityFrameworkCore;
+
+/// <summary>Settings of an outbox.</summary>
+public sealed class OutboxOptions
+{
+    /// <summary>Whether this instance may become the relay. At least one must. Default true.</summary>
+    public bool Relays { get; set; } = true;
+
+    /// <summary>How long the others wait for a relay that has died, 3 s to 1 hour. Give all instances the same value. Default 10 s.</summary>
+    public TimeSpan LeaseDuration { get; set; } = TimeSpan.FromSeconds(10);
+
+    /// <inheritdoc cref="HandlerOptions.ClientName"/>
+    public string? ClientName { get; set; }
+
+    internal TimeProvider Clock { get; set; } = TimeProvider.System;
+}

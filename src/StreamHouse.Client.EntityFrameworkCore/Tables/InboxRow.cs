@@ -1,0 +1,23 @@
+using System.ComponentModel.DataAnnotations;
+using System.ComponentModel.DataAnnotations.Schema;
+using Microsoft.EntityFrameworkCore;
+
+namespace StreamHouse.Client.EntityFrameworkCore.Tables;
+
+/// <summary>A record that a group has handled.</summary>
+[PrimaryKey(nameof(Group), nameof(RecordId))]
+[Index(nameof(ExpiresMs))]
+public class InboxRow
+{
+    /// <summary>The group.</summary>
+    [Column("group_id"), MaxLength(800)]
+    public string Group { get; set; } = "";
+
+    /// <summary>The topic and the outbox's id, or else the topic's id, the partition and the offset.</summary>
+    [Column("record_id"), MaxLength(320)]
+    public string RecordId { get; set; } = "";
+
+    /// <summary>When the row may be deleted, in ms since 1970.</summary>
+    [Column("expires_ms")]
+    public long ExpiresMs { get; set; }
+}

@@ -1,0 +1,49 @@
+using System.ComponentModel.DataAnnotations;
+using System.ComponentModel.DataAnnotations.Schema;
+using Microsoft.EntityFrameworkCore;
+
+namespace StreamHouse.Client.EntityFrameworkCore.Tables;
+
+/// <summary>A record in the outbox. The classes of all tables are public and not sealed, because EF's proxies need that.</summary>
+[PrimaryKey(nameof(Lane), nameof(Number))]
+public class OutboxRow
+{
+    internal const string IdHeader = "streamhouse.outbox.id";
+
+    /// <summary>The lane, from a hash of topic and key.</summary>
+    [Column("lane")]
+    public int Lane { get; set; }
+
+    /// <summary>The place in the lane. Numbers begin at 1, and have no gaps.</summary>
+    [Column("number")]
+    public long Number { get; set; }
+
+    /// <summary>The random id that the record gets as its header <c>streamhouse.outbox.id</c>.</summary>
+    [Column("id")]
+    public Guid Id { get; set; }
+
+    /// <summary>The topic. Null if the row is published or discarded.</summary>
+    [Column("topic"), MaxLength(TopicNames.LengthMax)]
+    public string? Topic { get; set; }
+
+    /// <summary>The record's key.</summary>
+    [Column("record_key")]
+    public byte[]? Key { get; set; }
+
+    /// <summary>The record's value.</summary>
+    [Column("record_value")]
+    public byte[]? Value { get; set; }
+
+    /// <summary>The record's headers, in a binary format.</summary>
+    [Column("headers")]
+    public byte[]? Headers { get; set; }
+
+    /// <summary>When the program noted the record, in ms since 1970.</summary>
+    [Column("noted_ms")]
+    public long NotedMs { get; set; }
+
+    /// <summary>If this is a note in a change tracker, the row that a save inserts for it.</summary>
+    internal Task<OutboxRow>? Noted { get; init; }
+
+    internal long Bytes => (long)(Key?.Length ?? 0) + (Value?.Length ?? 0) + (Headers?.Length ?? 0);
+}

@@ -1,0 +1,15 @@
+namespace StreamHouse.Client.EntityFrameworkCore.Tables;
+
+/// <summary>Refuses names that no topic can have, because their records would stop a lane for ever.</summary>
+internal static class TopicNames
+{
+    public const int LengthMax = 249;
+
+    public static void ThrowIfInvalid(string? topic, string parameter)
+    {
+        if (topic is null or "" or "." or ".." or { Length: > LengthMax } || !topic.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-'))
+        {
+            throw new ArgumentException($"A topic's name has 1 to {LengthMax} letters, digits, '.', '_' and '-'.", parameter);
+        }
+    }
+}
