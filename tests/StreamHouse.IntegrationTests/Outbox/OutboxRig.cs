@@ -1,0 +1,116 @@
+using Microsoft.Data.Sqlite;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Npgsql;
+using StreamHouse.Client;
+using StreamHouse.Client.EntityFrameworkCore;
+using StreamHouse.Client.EntityFrameworkCore.Tables;
+using StreamHouse.ShopService;
+using StreamHouse.Testing;
+using StreamHouse.Tests.Client;
+using StreamHouse.Tests.Support;
+
+namespace StreamHouse.IntegrationTests.Outbox;
+
+/// <summary>A server, a database, and instances of a service. Their contexts are pooled, and retry on PostgreSQL.</summary>
+public abstract class OutboxRig(bool usesPostgres) : IAsyncLifetime
+{
+    private readonly TempFolder _folder = new();
+    private readonly List<IHost> _hosts = [];
+    private readonly List<IServiceScope> _scopes = [];
+    private NpgsqlDataSource? _postgres;
+
+    /// <summary>The hooks of <see cref="Writer"/>.</summary>
+    internal DatabaseHooks Hooks { get; } = new();
+
+    internal LogLines Log { get; } = new() { LevelMin = LogLevel.Warning };
+
+    protected string Name { get; } = $"shop-{Guid.NewGuid():N}";
+
+    protected string Database { get; private set; } = "";
+
+    protected TestServer Server { get; private set; } = null!;
+
+    protected StreamHouseClient Client { get; private set; } = null!;
+
+    /// <summary>An instance that does not relay.</summary>
+    protected IHost Writer { get; private set; } = null!;
+
+    /// <summary>A context of <see cref="Writer"/>.</summary>
+    protected ShopDb Db { get; private set; } = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        Server = await TestServer.StartAsync(new TestServerOptions { Topics = { ["orders"] = 1, ["invoices"] = 1 } }, Ct);
+        Client = new(PatientClient.Options(Server.GrpcAddress));
+        Database = usesPostgres ? await PostgresServer.CreateDatabaseAsync() : $"Data Source={_folder.Path}/shop.db;Default Timeout=120";
+        _postgres = usesPostgres ? NpgsqlDataSource.Create(Database) : null;
+        Writer = await StartAsync(outbox => outbox.Relays = false, hooks: Hooks);
+        Db = Open(Writer);
+        await Db.Database.EnsureCreatedAsync(Ct);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _scopes.ForEach(scope => scope.Dispose());
+        await Task.WhenAll(_hosts.Select(host => host.StopAsync()));
+        _hosts.ForEach(host => host.Dispose());
+        await Client.DisposeAsync();
+        await Server.DisposeAsync();
+        _postgres?.Dispose();
+        if (!usesPostgres)
+        {
+            using SqliteConnection pooled = new(Database);
+            SqliteConnection.ClearPool(pooled);
+        }
+        _folder.Dispose();
+    }
+
+    internal async Task<IHost> StartAsync(Action<OutboxOptions>? outbox = null, Action<IServiceCollection>? more = null, DatabaseHooks? hooks = null)
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton<ILoggerFactory>(Log).AddHealthChecks();
+        builder.Services.AddStreamHouse(client => client.Addresses = [Server.GrpcAddress]).AddOutbox<ShopDb>(Name, outbox);
+        builder.Services.AddDbContextPool<ShopDb>(db =>
+            (_postgres is null ? db.UseSqlite(Database) : db.UseNpgsql(_postgres, npgsql => npgsql.EnableRetryOnFailure()))
+                .AddInterceptors(hooks ?? new()));
+        more?.Invoke(builder.Services);
+        _hosts.Add(builder.Build());
+        await _hosts[^1].StartAsync(Ct);
+        return _hosts[^1];
+    }
+
+    protected ShopDb Open(IHost host)
+    {
+        _scopes.Add(host.Services.CreateScope());
+        return _scopes[^1].ServiceProvider.GetRequiredService<ShopDb>();
+    }
+
+    protected async Task<Order> PlaceAsync(int number, string customer = "ann")
+    {
+        Order order = Db.Place(customer, number);
+        await Db.SaveAndPublishAsync(Ct);
+        return order;
+    }
+
+    /// <summary>Waits for the last of these orders, and checks that the topic has exactly them.</summary>
+    protected async Task ShouldPublishAsync(params Order[] orders) =>
+        (await Eventually.ValueAsync(() => Client.ReadOrdersAsync(), read => read.Contains(orders[^1]), explain: _ => Explain())).ShouldBe(orders);
+
+    protected Task AwaitCleanedAsync() =>
+        Eventually.TrueAsync(() => Db.Set<OutboxRow>().AllAsync(row => row.Topic == null && row.Value == null, Ct), explain: Explain);
+
+    /// <summary>Returns the descriptions of the checks.</summary>
+    protected async Task<string> AwaitHealthAsync(IHost host, HealthStatus status)
+    {
+        HealthCheckService health = host.Services.GetRequiredService<HealthCheckService>();
+        HealthReport report =
+            await Eventually.ValueAsync(() => health.CheckHealthAsync(Ct), found => found.Status == status, explain: _ => Explain());
+        return string.Concat(report.Entries.Values.Select(entry => entry.Description));
+    }
+
+    protected string Explain() => string.Join('\n', Log.All.Distinct().Take(10));
+}
