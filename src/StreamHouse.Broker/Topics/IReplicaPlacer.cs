@@ -16,6 +16,9 @@ internal interface IReplicaPlacer
     /// <summary>The replication factor of a topic that asks for none.</summary>
     int DefaultFactor(ClusterView view);
 
+    /// <summary>Returns the factor in force for a requested one.</summary>
+    int CheckFactor(ClusterView view, int factor);
+
     /// <summary>
     /// Reads the cluster before a topic that may get replicas. New nodes register one by one, so it waits a while until enough have.
     /// </summary>

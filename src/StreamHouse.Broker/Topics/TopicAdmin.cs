@@ -157,6 +157,18 @@ internal sealed partial class TopicAdmin(
     public Task<TopicDescription> ChangeConfigAsync(TopicId topic, IReadOnlyList<TopicConfigChange> changes, CancellationToken ct) =>
         ChangeForUserAsync(topic, present => present.Apply(changes), ct);
 
+    public async Task CheckConfigAsync(TopicId topic, TopicConfig config, CancellationToken ct)
+    {
+        TopicDescription present = Require(topic);
+        if (await IsMirror(topic, ct))
+        {
+            FollowedSettings.RequireSame(present.Name, present.Config, config);
+        }
+        Claim(Regions.CheckChange(present.Config, config));
+    }
+
+    public int CheckFactor(int factor) => Replicas?.CheckFactor(cluster!.View, factor) ?? factor;
+
     /// <summary>Gives a mirror the settings of its source.</summary>
     public Task FollowConfigAsync(TopicId mirror, IReadOnlyDictionary<string, string>? source, CancellationToken ct) =>
         catalog.Find(mirror) is { } local && FollowedSettings.Compare(local.Config, source) is [_, ..] changes

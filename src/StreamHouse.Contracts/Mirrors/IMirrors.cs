@@ -19,6 +19,12 @@ public interface IMirrors
     /// <summary>Creates a mirror, or a pattern with its first mirrors. A pattern leaves out the names that exist here.</summary>
     Task<IReadOnlyList<MirrorStatus>> CreateAsync(MirrorRequest request, CancellationToken ct);
 
+    /// <summary>Throws if <see cref="CreateAsync"/> would reject the request. It asks the source, and changes nothing.</summary>
+    Task CheckAsync(MirrorRequest request, CancellationToken ct);
+
+    /// <summary>Lists the patterns with their options.</summary>
+    Task<IReadOnlyList<MirrorRequest>> ListPatternsAsync(CancellationToken ct);
+
     /// <summary>Stops copying records, settings and group offsets.</summary>
     Task<MirrorStatus> PauseAsync(string topic, CancellationToken ct);
 

@@ -34,6 +34,12 @@ public interface ITopicAdmin
     /// <summary>Changes single settings of a topic, all of them or none. Concurrent changes do not overwrite each other.</summary>
     Task<TopicDescription> ChangeConfigAsync(TopicId topic, IReadOnlyList<TopicConfigChange> changes, CancellationToken ct);
 
+    /// <summary>Throws if <see cref="SetConfigAsync"/> would reject the settings. It changes nothing.</summary>
+    Task CheckConfigAsync(TopicId topic, TopicConfig config, CancellationToken ct) => Task.CompletedTask;
+
+    /// <summary>Returns the replication factor in force for a requested one, or throws if it is impossible. Reads memory only.</summary>
+    int CheckFactor(int factor) => factor;
+
     /// <summary>Throws if <c>AddPartitionsAsync</c> would reject the number. Reads memory only.</summary>
     void CheckAddedPartitions(TopicId topic, int partitions);
 

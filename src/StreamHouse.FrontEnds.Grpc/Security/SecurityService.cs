@@ -1,6 +1,4 @@
-using System.Net;
 using Grpc.Core;
-using StreamHouse.Contracts;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Limits;
@@ -68,12 +66,9 @@ internal sealed class SecurityService : Rpc.V1.SecurityService.SecurityServiceBa
 
     public override async Task<AddAclsResponse> AddAcls(AddAclsRequest request, ServerCallContext context)
     {
-        // Kafka's clients may store any host. Here a typo is refused, because a denial that matches nobody is dangerous.
-        if (request.Acls.FirstOrDefault(a => a.Host != Acl.Wildcard && !IPAddress.TryParse(a.Host, out _) && !IPNetwork.TryParse(a.Host, out _))
-            is { } wrong)
+        foreach (AclEntry acl in request.Acls)
         {
-            throw new BrokerException(
-                BrokerErrorCode.InvalidRequest, $"The host '{wrong.Host}' is not an IP address, a network such as 10.0.0.0/8, or *.");
+            Acl.ThrowIfNoHost(acl.Host);
         }
         await Rules(context).AddAclsAsync([.. request.Acls.Select(Read)], context.CancellationToken);
         return new AddAclsResponse();

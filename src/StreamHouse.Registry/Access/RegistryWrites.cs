@@ -64,11 +64,17 @@ internal sealed class RegistryWrites(
     /// <summary>Changes the own settings of a subject, or of the registry. Returns the former ones.</summary>
     public Task<SubjectSettings> ConfigureAsync(string subject, Func<SubjectSettings, SubjectSettings> change, bool force)
     {
-        bool isGlobal = subject == SubjectNames.Global;
-        caller.Demand(isGlobal ? Right.AlterClusterSettings : Right.AlterSubjectSettings, isGlobal ? Acl.ClusterName : subject);
+        DemandSettings(subject);
         return ChangeAsync(
             AuditAction.ChangeSchemaSettings, subject, (now, changes) => Configuration.Change(now, changes, subject, change, force),
             before => Describe(change(before)));
+    }
+
+    /// <summary>Demands the right to change the settings of a subject, or of the registry.</summary>
+    public void DemandSettings(string subject)
+    {
+        bool isGlobal = subject == SubjectNames.Global;
+        caller.Demand(isGlobal ? Right.AlterClusterSettings : Right.AlterSubjectSettings, isGlobal ? Acl.ClusterName : subject);
     }
 
     private static string Describe(Registered added) => $"version {added.Version.Number}, id {added.Schema.Id}";

@@ -105,7 +105,8 @@ internal sealed class CatalogKeeper(ISchemaStore store, RegistryOptions options,
 
     public void Dispose() => _changing.Dispose();
 
-    private async Task<bool> TryStoreAsync(Catalog before, CatalogChanges changes)
+    /// <summary>Returns the catalog that changes lead to, unless it is too large. It stores nothing.</summary>
+    public Catalog After(Catalog before, CatalogChanges changes)
     {
         Catalog.Builder builder = new(before);
         CatalogChanges.Apply(builder, changes.Documents);
@@ -115,6 +116,12 @@ internal sealed class CatalogKeeper(ISchemaStore store, RegistryOptions options,
             throw new RegistryException(
                 RegistryError.NotPermitted, "The registry is full. Delete versions permanently, or raise the setting Registry:BytesMax.");
         }
+        return after;
+    }
+
+    private async Task<bool> TryStoreAsync(Catalog before, CatalogChanges changes)
+    {
+        Catalog after = After(before, changes);
         try
         {
             if (!await store.TryChangeSchemasAsync(before.Revision, changes.LastId, changes.Documents, CancellationToken.None))

@@ -80,6 +80,7 @@ internal sealed class AccessControl : IAsyncDisposable
 
     /// <summary>Whether ACLs do not bind a login. A token or a certificate that names <c>admin</c> is not the first administrator.</summary>
     public bool IsSuper(Login login, AccessRules rules) => _superUsers.Contains(login.User) || _superUsers.Contains(login.Alias ?? login.User)
+        || login.IsServer
         || (login.Method == LoginMethod.Password && rules.Users.GetValueOrDefault(login.User) is { IsSuper: true });
 
     public async ValueTask DisposeAsync()

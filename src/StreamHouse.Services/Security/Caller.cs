@@ -132,7 +132,8 @@ internal sealed class Caller(AccessControl access, Login login, Origin origin)
     }
 
     /// <summary>Counts an amount against the caller's quota, and returns how long the caller must wait now.</summary>
-    public TimeSpan Charge(QuotaKind kind, double amount) => access.Limits.Charge(kind, login.User, origin.ClientId, amount, login.Alias);
+    public TimeSpan Charge(QuotaKind kind, double amount) =>
+        login.IsServer ? TimeSpan.Zero : access.Limits.Charge(kind, login.User, origin.ClientId, amount, login.Alias);
 
     public bool HasQuota(QuotaKind kind) => access.Limits.RateOf(kind, login.User, origin.ClientId, login.Alias) is not null;
 

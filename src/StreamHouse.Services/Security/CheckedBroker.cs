@@ -122,6 +122,13 @@ internal sealed class CheckedBroker(IBroker broker, Caller caller)
         Task RunAsync(bool onlyChecks) => broker.TopicAdmin.AddPartitionsAsync(topic.Id, partitions, lists, onlyChecks, ct);
     }
 
+    public Task CheckConfigAsync(TopicDescription topic, TopicConfig config, CancellationToken ct)
+    {
+        caller.Demand(RightTo.AlterTopicSettings, topic.Name);
+        DemandForSplits(topic, config);
+        return broker.TopicAdmin.CheckConfigAsync(topic.Id, config, ct);
+    }
+
     public Task<TopicDescription> SetConfigAsync(TopicDescription topic, TopicConfig config, CancellationToken ct)
     {
         caller.Demand(RightTo.AlterTopicSettings, topic.Name);

@@ -48,6 +48,12 @@ internal sealed class CheckedMirrors(IBroker broker, Caller caller)
             return created;
         });
 
+    public Task CheckAsync(MirrorRequest request, CancellationToken ct)
+    {
+        caller.Demand(RightTo.ChangeMirrors);
+        return Mirrors.CheckAsync(request, ct);
+    }
+
     public Task<MirrorStatus> PauseAsync(string topic, CancellationToken ct) =>
         ChangeAsync(AuditAction.PauseMirror, topic, "", () => Mirrors.PauseAsync(topic, ct));
 

@@ -79,6 +79,9 @@ public sealed record ServerOptions : TlsSettings, IValidatableObject
     /// </summary>
     public string EndpointsFile { get; init; } = "";
 
+    /// <summary>A file of topics and more, which the server applies at each start. Empty for none.</summary>
+    public string Apply { get; init; } = "";
+
     /// <summary>Port of the gRPC listener; 0 picks a free port.</summary>
     [Range(0, 65535)]
     public int GrpcPort { get; init; } = 50051;

@@ -48,6 +48,26 @@ internal sealed class MirrorAdmin(
         },
         ct);
 
+    public Task CheckAsync(MirrorRequest request, CancellationToken ct) => RunAsync(
+        async () =>
+        {
+            (request, IRemoteLog remote) = Check(request);
+            if (request.Topic is { } name)
+            {
+                topics.CheckName(name, replaced: null);
+                factory.Check(name, request, await MirrorSource.ReadAsync(remote, request.Source ?? name, ct), replaced: null);
+            }
+            else
+            {
+                await CheckPatternAsync(request, remote, ct);
+            }
+            return true;
+        },
+        ct);
+
+    public Task<IReadOnlyList<MirrorRequest>> ListPatternsAsync(CancellationToken ct) =>
+        RunAsync(() => Task.FromResult<IReadOnlyList<MirrorRequest>>([.. Patterns.Select(p => p.Request)]), ct);
+
     public Task<MirrorStatus> PauseAsync(string topic, CancellationToken ct) =>
         ChangeAsync(topic, mirror => RequireFollowing(topic, mirror) with { IsPaused = true }, ct);
 
@@ -203,16 +223,21 @@ internal sealed class MirrorAdmin(
         return await factory.CreateAsync(name, request, await MirrorSource.ReadAsync(remote, request.Source ?? name, ct), replaced: null, ct);
     }
 
-    private async Task<List<TopicId>> AddPatternAsync(MirrorRequest request, IRemoteLog remote, CancellationToken ct)
+    private async Task<(StoredPattern?, RemoteCluster)> CheckPatternAsync(MirrorRequest request, IRemoteLog remote, CancellationToken ct)
     {
-        // The same pattern again takes the new options, and brings deleted mirrors back.
         StoredPattern? present = Patterns.FirstOrDefault(p => Is(p, request.Link, request.Pattern!));
         if (present is null && Patterns.Count() >= PatternsMax)
         {
             throw Invalid($"A cluster has at most {PatternsMax} patterns. Join some with '|'.");
         }
         topics.CheckNew($"m{services.Ports.Random.NextGuid():N}", 1, request.Durability, TopicConfig.Default);
-        RemoteCluster cluster = await remote.DescribeAsync(topics: null, ct);
+        return (present, await remote.DescribeAsync(topics: null, ct));
+    }
+
+    private async Task<List<TopicId>> AddPatternAsync(MirrorRequest request, IRemoteLog remote, CancellationToken ct)
+    {
+        // The same pattern again takes the new options, and brings deleted mirrors back.
+        (StoredPattern? present, RemoteCluster cluster) = await CheckPatternAsync(request, remote, ct);
         Guid id = present?.Id ?? services.Ports.Random.NextGuid();
         StoredPattern pattern = new(id, services.AgentGroup, request, []) { Version = present?.Version ?? 0 };
 

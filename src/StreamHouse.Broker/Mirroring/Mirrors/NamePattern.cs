@@ -4,8 +4,9 @@ using StreamHouse.Contracts;
 namespace StreamHouse.Broker.Mirroring.Mirrors;
 
 /// <summary>A regular expression that must match a whole name, in linear time.</summary>
-internal static class NamePattern
+public static class NamePattern
 {
+    /// <summary>Matches every name.</summary>
     public const string All = ".*";
 
     private const int LengthMax = 2000;

@@ -37,6 +37,12 @@ internal sealed record Login(string User, LoginMethod Method, DateTimeOffset? Ex
     /// <summary>The login of clients that have none.</summary>
     public static Login Anonymous { get; } = new(Users.User.Anonymous, LoginMethod.None);
 
+    /// <summary>The server itself, while it applies the file of its start. No client can get this login.</summary>
+    public static Login Server { get; } = new("", LoginMethod.None) { IsServer = true };
+
+    /// <summary>Whether this is <see cref="Server"/>. Neither ACLs nor quotas bind it.</summary>
+    public bool IsServer { get; private init; }
+
     public bool IsLoggedOut(AccessRules rules) => Began is { } began && rules.Logouts.GetValueOrDefault(User)?.Covers(began) == true;
 }
 

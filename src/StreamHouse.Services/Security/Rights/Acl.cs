@@ -93,6 +93,17 @@ internal sealed record Acl(
     [JsonIgnore]
     public bool IsKnownToKafka => Type is >= ResourceType.Topic and <= ResourceType.User;
 
+    public static bool IsHost(string host) => host == Wildcard || IPAddress.TryParse(host, out _) || IPNetwork.TryParse(host, out _);
+
+    /// <summary>Refuses a mistyped host, because a denial that matches nobody is dangerous. Only Kafka's clients may store any host.</summary>
+    public static void ThrowIfNoHost(string host)
+    {
+        if (!IsHost(host))
+        {
+            throw new BrokerException(BrokerErrorCode.InvalidRequest, $"The host '{host}' is not an IP address, a network such as 10.0.0.0/8, or *.");
+        }
+    }
+
     /// <summary>Checks a new ACL.</summary>
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.InvalidRequest"/>.</exception>
     public void ThrowIfInvalid()
