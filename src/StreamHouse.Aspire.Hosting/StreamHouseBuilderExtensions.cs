@@ -62,6 +62,12 @@ public static class StreamHouseBuilderExtensions
         return server;
     }
 
+    /// <summary>Applies a file of topics, schemas, queues and more, before the resources that wait for the server start.</summary>
+    /// <param name="server">The server.</param>
+    /// <param name="path">A file for <c>streamctl apply</c>, relative to the AppHost's project.</param>
+    public static IResourceBuilder<StreamHouseResource> WithApplyFile(this IResourceBuilder<StreamHouseResource> server, string path) =>
+        server.WithEnvironment("STREAMHOUSE_APPLY", FullPath(server, path));
+
     /// <summary>Runs another server than the one in the package.</summary>
     /// <param name="server">The server.</param>
     /// <param name="path">The program <c>streamhouse</c> or its <c>streamhouse.dll</c>, relative to the AppHost's project.</param>

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
+using StreamHouse.Cli.Applying;
 using StreamHouse.Cli.Bench;
 using StreamHouse.Cli.Cluster;
 using StreamHouse.Cli.Completion;
@@ -137,6 +138,8 @@ internal static class Streamctl
             SchemaCommands.Build(globals, terminal, new ImportCommand(globals, terminal).Build()),
             GroupCommands.Build(globals, terminal),
             new QueueCommands(globals, terminal).Build(),
+            new ApplyCommand(globals, terminal).Build(),
+            ExportCommand.Build(globals, terminal),
             TransactionCommands.Build(globals, terminal),
             ServiceCommands.Build(globals, terminal),
             SegmentCommands.Build(globals, terminal),

@@ -50,6 +50,7 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
         _logs = logs;
         RetryingCaller caller = new(_transport, _options.Retry, _options.CallTimeout, clock, random);
         Admin = new Admin(caller);
+        Caller = caller;
         Insight = new ClusterInsight(caller);
         Records = new RecordBrowser(caller);
         Topics = new TopicBrowser(caller);
@@ -116,6 +117,8 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
     public ServiceDirectory Services { get; }
 
     internal TimeProvider Clock => _clock;
+
+    internal RetryingCaller Caller { get; }
 
     internal ConsumerOptions ConsumerDefaults => _options.Consumer;
 

@@ -1,6 +1,7 @@
 using StreamHouse.FrontEnds.Grpc;
 using StreamHouse.FrontEnds.Http;
 using StreamHouse.FrontEnds.Kafka;
+using StreamHouse.Hosting.Applying;
 using StreamHouse.Hosting.Peers;
 using StreamHouse.Hosting.Settings;
 using StreamHouse.Registry;
@@ -16,5 +17,5 @@ internal static class StandardFeatures
     /// <summary>The settings of a server with no further features.</summary>
     public static SettingCatalog Settings => Catalog.Value;
 
-    public static ServerBuilder Create() => new ServerBuilder().AddCore().AddKafka().AddGrpc().AddHttp().AddPeers().AddRegistry();
+    public static ServerBuilder Create() => new ServerBuilder().AddCore().AddKafka().AddGrpc().AddHttp().AddPeers().AddRegistry().AddApply();
 }

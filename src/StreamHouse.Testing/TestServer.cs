@@ -4,6 +4,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Hosting;
 using StreamHouse.Hosting.Engines;
+using StreamHouse.Services.Starting;
 using StreamHouse.Testing.Faults;
 using StreamHouse.Testing.Reading;
 using StreamHouse.Testing.Resources;
@@ -76,6 +77,10 @@ public sealed class TestServer : IAsyncDisposable
         try
         {
             await server.RestartAsync(cancellationToken).ConfigureAwait(false);
+            if (options.ApplyFile is not null && server._server!.Running.NotApplied is [_, ..] problems)
+            {
+                throw new StreamHouseServerException(ExitCode.InvalidConfiguration, string.Join(' ', problems));
+            }
             foreach ((string name, int partitions) in options.Topics)
             {
                 await server.CreateTopicAsync(name, partitions, cancellationToken).ConfigureAwait(false);

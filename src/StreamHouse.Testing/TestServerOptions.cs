@@ -21,6 +21,11 @@ public sealed class TestServerOptions
     /// <summary>Topics to create at the start, each with its number of partitions.</summary>
     public IDictionary<string, int> Topics { get; } = new Dictionary<string, int>(StringComparer.Ordinal);
 
+    /// <summary>
+    /// The path of a file for <c>streamctl apply</c>, or null. The server applies it at each start. The first start fails if a change is refused.
+    /// </summary>
+    public string? ApplyFile { get; set; }
+
     /// <summary>The server's settings, with the keys and values of <c>streamhouse --set</c>, such as <c>["Topics:PartitionsDefault"] = "1"</c>.</summary>
     public IDictionary<string, string> Settings { get; } = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
 

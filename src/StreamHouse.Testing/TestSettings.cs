@@ -43,6 +43,10 @@ internal static class TestSettings
             // A restart must find the same files.
             server.Settings[name] = PathSettings.Anchor(name, value);
         }
+        if (test.ApplyFile is { } file)
+        {
+            server.Settings["Apply"] = PathSettings.Anchor("Apply", file);
+        }
         return server;
     }
 

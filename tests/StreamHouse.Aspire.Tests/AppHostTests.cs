@@ -38,13 +38,16 @@ public sealed class AppHostTests : IDisposable
             IResourceBuilder<StreamHouseTopicResource> prices = builder.CreateResourceBuilder<StreamHouseResource>("events")
                 .AddTopic("prices", partitions: 2, new Dictionary<string, string> { ["cleanup.policy"] = "compact" }, topicName: "shop.prices");
             builder.CreateResourceBuilder<ProjectResource>("worker").WithReference(prices).WaitFor(prices);
+            string file = Path.Combine(_folder, "streams.yaml");
+            await File.WriteAllTextAsync(file, "topics: [{name: declared, partitions: 2}]", Ct);
+            builder.CreateResourceBuilder<StreamHouseResource>("events").WithApplyFile(file);
             builder.AddStreamHouse("mistyped").WithProgram("no/such/streamhouse");
             await using DistributedApplication app = await StartAsync(builder);
 
             await app.ResourceNotifications.WaitForResourceHealthyAsync("prices", Ct);
             ResourceEvent events = await app.ResourceNotifications.WaitForResourceHealthyAsync("events", Ct);
 
-            (await TopicsAsync(app, "events")).ShouldBe(["orders 3 ", "receipts 1 ", "shop.prices 2 compact"]);
+            (await TopicsAsync(app, "events")).ShouldBe(["declared 2 ", "orders 3 ", "receipts 1 ", "shop.prices 2 compact"]);
             using HttpClient http = new();
             http.DefaultRequestHeaders.Accept.ParseAdd("text/html");
             string link = events.Snapshot.Urls.Single(static url => url.DisplayProperties.DisplayName == "Console").Url;

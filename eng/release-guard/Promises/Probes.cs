@@ -83,6 +83,8 @@ public static class Probes
         await File.WriteAllTextAsync(Path.Combine(server.Folder, "first.avsc"), """{"type":"record","name":"Payment","fields":[]}""");
         await File.WriteAllTextAsync(
             Path.Combine(server.Folder, "second.avsc"), """{"type":"record","name":"Payment","fields":[{"name":"sum","type":"int","default":0}]}""");
+        await File.WriteAllTextAsync(Path.Combine(server.Folder, "streams.yaml"), "topics: [{name: declared, partitions: 2}]");
+        await File.WriteAllTextAsync(Path.Combine(server.Folder, "mistyped.yaml"), "topics: [{name: declared, partition: 2}]");
         return server.Join("live", "stored");
     }
 

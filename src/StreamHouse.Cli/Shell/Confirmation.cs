@@ -12,6 +12,8 @@ internal sealed class Confirmation(Terminal terminal)
 
     public Option<bool> Yes { get; } = new("--yes", "-y") { Description = "Do not ask before records are deleted" };
 
+    public bool CanAsk => terminal.IsInputInteractive && (terminal.IsErrorInteractive || terminal.IsOutputInteractive);
+
     /// <param name="parse">The command line.</param>
     /// <param name="loss">What is deleted. Null if nothing is.</param>
     /// <exception cref="CommandException">The person has not agreed.</exception>
@@ -22,7 +24,7 @@ internal sealed class Confirmation(Terminal terminal)
             return;
         }
         terminal.Error.WriteLine(loss);
-        if (!terminal.IsInputInteractive || !(terminal.IsErrorInteractive || terminal.IsOutputInteractive) || parse.GetValue(Yes))
+        if (!CanAsk || parse.GetValue(Yes))
         {
             return;
         }

@@ -34,6 +34,9 @@ internal sealed class RunningServer
     /// <summary>The ports for clients and other servers.</summary>
     public IReadOnlyList<BoundListener> Bound { get; private set; } = [];
 
+    /// <summary>Why the start has skipped parts of the file of the setting <c>Apply</c>.</summary>
+    public IReadOnlyList<string> NotApplied { get; set; } = [];
+
     /// <summary>Completes when the server has ended and is closed. Fails with a <see cref="StreamHouseServerException"/>.</summary>
     public Task Completion { get; }
 

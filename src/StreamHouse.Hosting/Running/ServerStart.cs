@@ -2,6 +2,7 @@ using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Monitoring;
 using StreamHouse.FrontEnds.Http;
 using StreamHouse.FrontEnds.Kafka;
+using StreamHouse.Hosting.Applying;
 using StreamHouse.Hosting.Clusters;
 using StreamHouse.Hosting.Engines;
 using StreamHouse.Hosting.Peers;
@@ -28,6 +29,7 @@ internal sealed class ServerStart(Surroundings host)
     private StartPatience _patience = new(host.Options, TimeProvider.System, host.Log);
     private ClusterHost? _cluster;
     private QuorumHosting? _quorum;
+    private StartFile? _file;
 
     /// <summary>Starts a server. If that fails, it closes what it has opened.</summary>
     /// <exception cref="StartupException">The operator can fix the cause. With <see cref="ExitCode.Success"/>: the start was cancelled.</exception>
@@ -37,7 +39,8 @@ internal sealed class ServerStart(Surroundings host)
         RunningServer? server = null;
         try
         {
-            // Before the data folder: a wrong certificate must not leave a half-initialized one behind.
+            // Before the data folder: a wrong file or certificate must not leave a half-initialized one behind.
+            _file = StartFile.Read(host.Options.Apply, host.Logs.CreateLogger("StreamHouse.Apply"));
             ServerTls tls = _undo.Keep(new ServerTls(host.Settings, host.Clock, host.Log));
             Listeners listeners = new(features.Plan(host.Settings, tls));
             PeerTls? peerTls = tls.Peers is null ? null : new PeerTls(tls.Peers, host.Log);
@@ -54,6 +57,12 @@ internal sealed class ServerStart(Surroundings host)
             await security.RecordRestoreAsync(engine.Broker.Recovery);
             await security.FinishAsync(host.Output, CancellationToken.None);
             _undo.Add(new LinkLoops(engine, host).DisposeAsync);
+            if (_file is { } file)
+            {
+                _undo.Add(file.DisposeAsync);
+                await _patience.RunAsync(() => file.ApplyAsync(engine, ct), ct);
+                server.NotApplied = file.Skipped;
+            }
             server.Announce(bound);
             _ = StopAfterLeaveAsync(server);
             return server;
@@ -279,7 +288,7 @@ internal sealed class ServerStart(Surroundings host)
     private ServerParts PartsOf(Engine engine) => new ServerParts(host.Settings)
         .Add(host.Logs).Add(host.Clock).Add(host.WrapBroker?.Invoke(engine.Broker) ?? engine.Broker).Add(engine.Broker.Peer)
         .Add(engine.Access).Add(engine.AuditTopic).Add(engine.Insight).Add(engine.Loops).Add(engine.Collector).Add(engine.Registry)
-        .Add(engine.Registry.Answers)
+        .Add(engine.Registry.Answers).Add(_file?.Hold)
         .Add(new FrontEndMetrics(engine.Metrics.Meter))
         .Add(host.Nodes).Add(host.Nodes is null ? null : new NodeMetrics(engine.Metrics.Meter, host.Nodes))
         .Add(new FetchMemory(host.Settings.Get<KafkaOptions>().FetchesBytesMax, host.Clock))

@@ -40,7 +40,7 @@ internal static class PathSettings
 
     private static bool IsPath(string key, string text) => StandardFeatures.Settings.Find(key)?.Key switch
     {
-        "DataDir" or "EndpointsFile" or "Recovery:KeyFile" or "Cache:Folder" => true,
+        "DataDir" or "Apply" or "EndpointsFile" or "Recovery:KeyFile" or "Cache:Folder" => true,
         "Audit:Path" => text != AuditFile.StandardOutput,
         "Security:TokenKeys" => SigningKeys.AddressOf(text) is null,
         var other => other?.EndsWith("Path", StringComparison.Ordinal) ?? false,

@@ -10,6 +10,7 @@ internal static class GuidePage
     private static readonly Dictionary<string, string[]> Expected = new()
     {
         ["README.md"] = ["hello", "world", "\"name\":\"orders\""],
+        ["docs/operate/apply.md"] = ["create topic orders: partitions 3, retention.ms 3 d", "create queue orders/shipping"],
         ["docs/operate/cost.md"] = ["USD TOTAL", "\"puts\": 1"],
         ["docs/operate/hot-partitions.md"] = ["One key has 100 % of its bytes", "balancer  on"],
         ["docs/operate/splits.md"] = ["Split orders from 2 to 4 partitions", "the group has committed offset"],

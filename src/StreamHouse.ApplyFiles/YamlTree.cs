@@ -1,0 +1,150 @@
+using YamlDotNet.Core;
+using YamlDotNet.Core.Events;
+
+namespace StreamHouse.ApplyFiles;
+
+/// <summary>Builds the tree of a YAML text. The library's own tree has no limits for aliases.</summary>
+internal sealed class YamlTree
+{
+    // A merge copies keys, so the limits of the unfinished nodes alone would allow many times the memory.
+    private const int MergedKeysMax = 200_000;
+
+    private readonly Dictionary<AnchorName, FileNode> _anchors = [];
+    private readonly Parser _parser;
+    private int _mergedKeys;
+
+    private YamlTree(TextReader text) => _parser = new Parser(text);
+
+    private int Line => (int)(_parser.Current?.Start.Line ?? 1);
+
+    /// <exception cref="FileMistake">The text is not one YAML document.</exception>
+    public static FileNode Read(string text)
+    {
+        using StringReader reader = new(text);
+        YamlTree tree = new(reader);
+        try
+        {
+            return tree.ReadDocuments();
+        }
+        catch (YamlException e)
+        {
+            throw Explain(text, (int)e.Start.Line, (int)e.End.Line, e.Message);
+        }
+        catch (Exception e) when (e is InvalidOperationException or ArgumentException or OverflowException)
+        {
+            // The library fails like this on some open brackets and escapes.
+            throw Explain(text, tree.Line, tree.Line, "Check the brackets and the quotes from here on.");
+        }
+    }
+
+    private static FileMistake Explain(string text, int first, int last, string cause)
+    {
+        int number = 0;
+        foreach (Range range in text.AsSpan().Split('\n'))
+        {
+            ReadOnlySpan<char> line = text.AsSpan(range).Trim(' ');
+            if (++number < first || number > last + 1)
+            {
+                continue;
+            }
+            if (line is ['\t' or '\u00A0', ..])
+            {
+                return new FileMistake(number, $"The line is indented with a {(line[0] == '\t' ? "tab" : "no-break space")}. YAML needs spaces.");
+            }
+            if (line.EndsWith(" *") || line.EndsWith("[*]"))
+            {
+                return new FileMistake(number, "A * begins an alias in YAML. Put it in quotes: \"*\".");
+            }
+        }
+        return new FileMistake(first, $"This is not valid YAML. {cause}");
+    }
+
+    private FileNode ReadDocuments()
+    {
+        FileNode? root = null;
+        _parser.Consume<StreamStart>();
+        while (_parser.TryConsume<DocumentStart>(out _))
+        {
+            FileNode document = ReadNode(depth: 1);
+            _parser.Consume<DocumentEnd>();
+            if (document is not TextNode { IsNull: true })
+            {
+                root = root is null ? document : throw new FileMistake(document.Line, "A second document begins here. Join both into one.");
+            }
+        }
+        return root ?? throw new FileMistake(1, "The file is empty. Write {} for a file that declares nothing.");
+    }
+
+    private FileNode ReadNode(int depth)
+    {
+        if (_parser.TryConsume(out AnchorAlias? alias))
+        {
+            return _anchors.GetValueOrDefault(alias.Value)
+                ?? throw new FileMistake((int)alias.Start.Line, $"The alias *{alias.Value} names no anchor that ends above it.");
+        }
+        NodeEvent start = _parser.Consume<NodeEvent>();
+        int line = (int)start.Start.Line;
+        if (!start.Tag.IsEmpty && start.Tag.Value != "tag:yaml.org,2002:str")
+        {
+            throw new FileMistake(line, $"The tag {start.Tag} has no meaning here. Remove it, or put the value in quotes.");
+        }
+        FileNode node = start switch
+        {
+            Scalar scalar => new TextNode(line, scalar.Value, isQuoted: scalar.Style != ScalarStyle.Plain || !scalar.Tag.IsEmpty),
+            _ when depth > FileNode.DepthMax => throw FileNode.TooDeep(line),
+            SequenceStart => ReadList(line, depth),
+            _ => ReadMap(line, depth),
+        };
+        if (!start.Anchor.IsEmpty)
+        {
+            _anchors[start.Anchor] = node;
+        }
+        return node;
+    }
+
+    private ListNode ReadList(int line, int depth)
+    {
+        ListNode list = new(line);
+        while (!_parser.TryConsume<SequenceEnd>(out _))
+        {
+            list.Add(ReadNode(depth + 1));
+        }
+        return list;
+    }
+
+    private MapNode ReadMap(int line, int depth)
+    {
+        MapNode map = new(line);
+        Field? merge = null;
+        while (!_parser.TryConsume<MappingEnd>(out _))
+        {
+            int keyLine = Line;
+            TextNode key = ReadNode(depth + 1) as TextNode
+                ?? throw new FileMistake(keyLine, "A key must be text. A template's {{ }} must be filled in first.");
+            Field field = new(key.Text, keyLine, ReadNode(depth + 1));
+            if (key is { Text: "<<", IsQuoted: false })
+            {
+                merge = merge is null ? field : throw new FileMistake(keyLine, "The key << stands here twice. Give it a list, such as [*a, *b].");
+            }
+            else
+            {
+                map.Add(field);
+            }
+        }
+        if (merge is not null)
+        {
+            Merge(map, merge);
+        }
+        return map;
+    }
+
+    private void Merge(MapNode map, Field merge)
+    {
+        foreach (FileNode source in (merge.Value as ListNode)?.Items ?? [merge.Value])
+        {
+            MapNode defaults = source as MapNode ?? throw new FileMistake(merge.Line, "The key << needs an alias of keys and values.");
+            _mergedKeys += defaults.Fields.Count();
+            map.Merge(_mergedKeys <= MergedKeysMax ? defaults : throw new FileMistake(merge.Line, $"Aliases merge more than {MergedKeysMax} keys."));
+        }
+    }
+}

@@ -1,0 +1,39 @@
+using System.Globalization;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.PlainText;
+using StreamHouse.Services.Inspection;
+
+namespace StreamHouse.Hosting.Applying.Plans;
+
+/// <summary>Says which records a change can lose. Each method returns null if there are none.</summary>
+internal static class Losses
+{
+    public static async Task<string?> OfDeletionAsync(Plan plan, TopicDescription topic) =>
+        await CountAsync(plan, topic) is { } records ? $"This deletes {topic.Name}, which has {records}." : null;
+
+    public static async Task<string?> OfSettingsAsync(Plan plan, TopicDescription topic, TopicConfig after) =>
+        CauseOf(topic.Config, after) is { } cause && await CountAsync(plan, topic) is { } records
+            ? $"{cause} can delete records of {topic.Name}, which has {records}." : null;
+
+    public static string Records(long count) => string.Create(CultureInfo.InvariantCulture, $"{count:N0} record{(count == 1 ? "" : "s")}");
+
+    private static string? CauseOf(TopicConfig before, TopicConfig after) => after switch
+    {
+        _ when Limit(after, after.RetentionMs) < Limit(before, before.RetentionMs) => $"A retention of {Durations.Format(after.RetentionMs)}",
+        _ when Limit(after, after.RetentionBytes) < Limit(before, before.RetentionBytes) => $"A limit of {Sizes.Format(after.RetentionBytes)}",
+        _ when !Runs(after, CleanupPolicy.Compact) => null,
+        _ when !Runs(before, CleanupPolicy.Compact) => "Compaction",
+        _ when after.MinCompactionLagMs < before.MinCompactionLagMs || after.DeleteRetentionMs < before.DeleteRetentionMs => "Earlier compaction",
+        _ => null,
+    };
+
+    private static bool Runs(TopicConfig config, CleanupPolicy policy) => config.CleanupPolicy.HasFlag(policy) && !config.IsCleanupPaused;
+
+    private static long Limit(TopicConfig config, long value) => value >= 0 && Runs(config, CleanupPolicy.Delete) ? value : long.MaxValue;
+
+    private static async Task<string?> CountAsync(Plan plan, TopicDescription topic)
+    {
+        Dictionary<TopicId, long> counts = await new RecordCounts(plan.Broker, plan.Caller.Access.Clock).ReadAsync([topic], plan.Cancellation);
+        return !counts.TryGetValue(topic.Id, out long count) ? "an unknown number of records" : count > 0 ? Records(count) : null;
+    }
+}

@@ -1,0 +1,81 @@
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Mirrors;
+using StreamHouse.Hosting.Applying.Reading;
+using StreamHouse.Registry.Access;
+using StreamHouse.Services.Routing;
+using StreamHouse.Services.Security;
+
+namespace StreamHouse.Hosting.Applying.Plans;
+
+/// <summary>The difference between a file and a server, for one caller. Nothing changes until <see cref="MakeAsync"/>.</summary>
+internal sealed class Plan(IBroker broker, RegistryParts registry, Caller caller, CancellationToken ct)
+{
+    private RegistryPreview? _schemas;
+    private IReadOnlyList<MirrorStatus>? _mirrors;
+
+    public IBroker Broker => broker;
+
+    public Caller Caller => caller;
+
+    public CancellationToken Cancellation => ct;
+
+    public CheckedBroker Checked => new(broker, caller);
+
+    public RegistryParts Registry => registry;
+
+    public bool Prunes { get; init; }
+
+    /// <summary>The entries to plan. Null for all.</summary>
+    public IReadOnlySet<Entry>? Only { get; init; }
+
+    public List<Change> Changes { get; } = [];
+
+    public List<Problem> Problems { get; } = [];
+
+    public List<Problem> Warnings { get; } = [];
+
+    /// <summary>The topics and mirrors that the file declares.</summary>
+    public HashSet<string> DeclaredTopics { get; } = [];
+
+    /// <summary>Tests for the names of the mirrors that new patterns can create.</summary>
+    public List<Func<string, bool>> NewPatterns { get; } = [];
+
+    /// <summary>The topics that the file's queues need.</summary>
+    public HashSet<string> UsedTopics { get; } = [];
+
+    /// <summary>Reads what other servers have just changed.</summary>
+    public async Task RefreshAsync()
+    {
+        await broker.ReadTopicsAsync().WaitAsync(ct);
+        await caller.Access.Rules.ReadAsync(ct);
+    }
+
+    /// <summary>Returns the registry as it is after the changes so far.</summary>
+    public async Task<RegistryPreview> ReadSchemasAsync() => _schemas ??= new(registry, await registry.Keeper.ReadAsync().WaitAsync(ct), caller, ct);
+
+    /// <summary>Returns all mirrors, also those that the caller may not see.</summary>
+    public async Task<IReadOnlyList<MirrorStatus>> ReadMirrorsAsync() =>
+        _mirrors ??= broker.Mirrors is { } mirrors ? (await mirrors.DescribeAsync(topic: null, ct)).Mirrors : [];
+
+    public void Warn(Place place, string message) => Warnings.Add(new Problem(place, BrokerErrorCode.None, message));
+
+    public void Refuse(Place place, string message) => Problems.Add(new Problem(place, BrokerErrorCode.InvalidRequest, message));
+
+    /// <summary>Runs a step. Returns false if the server refuses it, and notes that as a problem.</summary>
+    public async Task<bool> TryAsync(Place place, Func<Place, Task> step)
+    {
+        ct.ThrowIfCancellationRequested();
+        try
+        {
+            await step(place);
+            return true;
+        }
+        catch (Exception e) when (e is BrokerException or IOException)
+        {
+            Problems.Add(new Problem(place, (e as BrokerException)?.Code ?? BrokerErrorCode.StorageFailed, e.Message));
+            return false;
+        }
+    }
+
+    public Task<bool> MakeAsync(Change change) => TryAsync(change.Place, _ => change.MakeAsync());
+}

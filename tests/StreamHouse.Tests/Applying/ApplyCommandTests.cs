@@ -1,0 +1,161 @@
+using System.Text;
+using StreamHouse.Cli.Applying;
+using StreamHouse.Cli.Shell;
+using StreamHouse.Client;
+using StreamHouse.Rpc.V1;
+using StreamHouse.Tests.Cli.Schemas;
+using StreamHouse.Tests.Sites;
+
+namespace StreamHouse.Tests.Applying;
+
+public sealed class ApplyCommandTests : ApplyRig
+{
+    [Fact]
+    public async Task File_is_applied_once_and_its_export_builds_the_same_state()
+    {
+        string before = await ExportAsync();
+        CommandRun planned = await ApplyAsync(Sample, "--dry-run");
+        (await ExportAsync()).ShouldBe(before);
+
+        Save("wide.yaml", Sample.ReplaceLineEndings("\r\n"), Encoding.Unicode);
+        (await RunAsync("apply -f @wide.yaml")).Output.ShouldBe(planned.Output);
+
+        planned.Error.ShouldContain("The rights are skipped");
+        (await Client.Admin.GetTopicAsync("payments", Ct)).Topic.Config["retention.ms"].ShouldBe("259200000");
+        (await Client.Admin.GetTopicAsync("no", Ct)).Topic.Config.Values.ShouldBe(["compact,delete", "2097152", "86400000"], ignoreOrder: true);
+        (await Client.Admin.GetTopicAsync("010", Ct)).Topic.Partitions.ShouldBe(2);
+        (await Registry.GetVersionAsync("payments-value", ct: Ct)).Definition.References.Single().Version.ShouldBe(1);
+        (await Client.Queues.DescribeAsync("payments", "café", Ct)).Settings["streamhouse.retry.backoff.ms"].ShouldBe("5000");
+        (await Client.Security.ListQuotasAsync(Ct)).Single().Values["producer_byte_rate"].ShouldBe(10_000_000);
+        (await ApplyAsync(Sample, "-o json")).Json["changes"]!.AsArray().ShouldBeEmpty();
+
+        foreach (string name in new[] { "a\e[2J\u202E\U000E0001😀", " two\nlines ", "null", "a: \"b\" #c" })
+        {
+            await Client.Queues.CreateAsync("orders", name, ct: Ct);
+        }
+        await ExportShouldChangeNothingAsync();
+        string export = await ExportAsync();
+        await using EmbeddedServer other = await TestSite.Quiet.StartEmbeddedAsync();
+        Use(other.Endpoints.Grpc);
+        (export + (await ApplyAsync(export)).Output).ShouldNotContain('\e');
+        (await ExportAsync()).ShouldBe(export);
+    }
+
+    [Fact]
+    public async Task All_conflicts_are_named_and_nothing_changes()
+    {
+        await ApplyAsync(Sample);
+        await Client.Admin.CommitGroupOffsetsAsync("readers", [new("orders", 0, 0)], Ct);
+        Save("sum.avsc", "\"string\"");
+        string before = await ExportAsync();
+
+        CommandRun run = await ApplyAsync(
+            """
+            topics:
+              - name: a.b
+              - name: a_b
+              - name: payments
+                partitions: 2
+                durability: object
+                settings: {streamhouse.merge: lww}
+            schemas: [{subject: sum, file: sum.avsc}]
+            mirrors: [{topic: copy, link: nowhere}]
+            queues:
+              - {topic: missing, group: g}
+              - {topic: orders, group: readers}
+            """,
+            exits: ExitCode.Usage);
+
+        string[] causes =
+            ["3: .*collides", "5: .*only grow", "6: .*durability", "7: .*merge", "8: .*incompatible", "9: .*link", "11: .*exist", "12: .*consumer"];
+        Array.ForEach(causes, cause => run.Error.ShouldMatch($"s.yaml:{cause}"));
+        (await ExportAsync()).ShouldBe(before);
+    }
+
+    [Fact]
+    public async Task Every_loss_needs_consent()
+    {
+        await ApplyAsync("topics: [{name: orders, settings: {retention.ms: forever}}]");
+        ApplyFileRequest whileEmpty = new() { Text = "topics: []", Prune = true, DryRun = true };
+        (await Client.ApplyAsync(whileEmpty, Ct)).Changes.Single().Loss.ShouldBeEmpty();
+        await RunAsync("produce orders --key k one two");
+        string before = await ExportAsync();
+
+        whileEmpty.DryRun = false;
+        (await Client.ApplyAsync(whileEmpty, Ct)).Problems.Single().Message.ShouldContain("not confirmed");
+        foreach (string settings in new[] { "", "retention.ms: -1, retention.bytes: 1", "cleanup.policy: compact", "retention.ms: 1h" })
+        {
+            string file = "topics: [{name: added}, {name: orders, settings: {" + settings + "}}]";
+            (await ApplyAsync(file, "--prune", ExitCode.Failure)).Error.ShouldMatch("(?s)orders, which has 2 records.*--yes");
+        }
+        await RunAsync("apply -f @s.yaml", "n\n", ExitCode.Failure, isInteractive: true);
+        (await ExportAsync()).ShouldBe(before);
+
+        (await RunAsync("apply -f @s.yaml", "y\n", isInteractive: true)).Output.ShouldContain("retention.ms no limit -> 1 h");
+        await ApplyAsync("topics: [{name: orders, settings: {streamhouse.cleanup.paused: on}}]");
+        (await ApplyAsync("topics: [{name: orders}]", "--prune")).Output.ShouldNotContain("paused");
+        await ApplyAsync("topics: [{name: orders, settings: {streamhouse.cleanup.paused: off}}]", exits: ExitCode.Failure);
+    }
+
+    [Fact]
+    public async Task Prune_deletes_only_in_the_sections_of_the_file()
+    {
+        const string Empty = "settings: {}\nschemas: []\ntopics: []\nmirrors: []\nqueues: []\nquotas: []\n";
+        await ApplyAsync(Sample);
+        await Client.Admin.CreateTopicAsync(new NewTopic("__internal"), Ct);
+
+        (await ApplyAsync(Empty)).Output.ShouldBeEmpty();
+        (await ApplyAsync("topics:\nquotas: []", "--prune")).Lines.ShouldHaveSingleItem().ShouldStartWith("delete quota");
+        (await ApplyAsync("topics: []\nqueues: [{topic: payments, group: café}]", "--prune")).Lines
+            .ShouldBe(["delete topic 010", "delete topic no", "delete topic orders"]);
+        await ApplyAsync(Empty.Replace("schemas: []", "schemas: [{subject: '*'}]", StringComparison.Ordinal), "--prune --yes");
+
+        (await ExportAsync()).ShouldBe(Empty);
+        (await Client.Admin.ListTopicsAsync(ct: Ct).SingleAsync(Ct)).Name.ShouldBe("__internal");
+    }
+
+    [Fact]
+    public async Task Rights_are_checked_first_and_the_caller_is_not_locked_out()
+    {
+        await using EmbeddedServer server = await TestSite.Quiet.With(Logins).With($"Apply={SamplePath}").StartEmbeddedAsync();
+        Use(server.Endpoints.Grpc, "admin");
+        await RunAsync("user add ci", Password);
+        (await ApplyAsync(Sample, "--prune")).Output.ShouldBeEmpty();
+        (await ExportAsync()).ShouldNotContain(Password);
+        await ExportShouldChangeNothingAsync();
+
+        Use(server.Endpoints.Grpc, "ci");
+        (await ExportAsync()).ShouldBe("schemas:\n  - subject: \"*\"\n    compatibility: BACKWARD_TRANSITIVE\ntopics: []\nqueues: []\n");
+        (await ApplyAsync(Sample, "--dry-run -o json", ExitCode.NotAllowed)).Json["problems"]!.AsArray().Count.ShouldBe(10);
+
+        Use(server.Endpoints.Grpc, "admin");
+        await ApplyAsync("rights: [{user: '*', allow: alter, cluster: true}, {user: ci, allow: [create, describe], topic: '*'}]");
+        Use(server.Endpoints.Grpc, "ci");
+        await ApplyAsync("topics: [{name: mine}, {name: payments, partitions: 4}]", exits: ExitCode.NotAllowed);
+        await RunAsync("topic describe mine", exits: ExitCode.NotFound);
+        (await ApplyAsync("rights: []", "--prune", ExitCode.Usage)).Error.ShouldContain("lock out 'ci'");
+        (await ApplyAsync("rights: [{user: ci, deny: all, cluster: true}]", exits: ExitCode.Usage)).Error.ShouldContain("lock out 'ci'");
+        await ApplyAsync("rights: [{user: ci, allow: alter, cluster: true}]", "--prune");
+        (await RunAsync("acl list -o json")).Json.AsArray().Select(acl => $"{acl!["principal"]} {acl["operation"]}")
+            .ShouldBe(["User:ci create", "User:ci describe", "User:ci alter"]);
+    }
+
+    [Fact]
+    public async Task Mirrors_are_created_limited_and_pruned()
+    {
+        const string Pattern = "mirrors:\n- {pattern: 'ord.*', link: EAST, groups: ''}\n", Copy = "- {topic: copy, source: orders, link: east";
+        await using EmbeddedServer west = await TestSite.Quiet.With($"Links:east:Address={Server.BootstrapServers}").StartEmbeddedAsync();
+        Use(west.Endpoints.Grpc);
+
+        (await ApplyAsync(Pattern + "- {topic: missing, link: east}", exits: ExitCode.NotFound)).Error.ShouldContain(":3: The source has no topic");
+        (await ApplyAsync(Pattern + Copy + "}")).Lines.Length.ShouldBe(2);
+        (await ApplyAsync(Pattern + Copy + ", bytesPerSecond: 1MB}")).Lines.ShouldBe(["alter mirror copy: bytesPerSecond unset -> 1 MB"]);
+        (await ApplyAsync(Pattern + Copy + ", groups: billing}", exits: ExitCode.Usage)).Error.ShouldContain("Delete it first");
+        await ExportShouldChangeNothingAsync();
+        (await ApplyAsync(Pattern + "topics: []", "--prune --yes")).Lines.ShouldBe(["delete mirror copy"]);
+
+        await RunAsync("mirror promote orders --force");
+        (await ApplyAsync("mirrors: [{topic: orders, link: east}]", "--prune")).Lines.ShouldBe(["delete pattern ord.*: link east"]);
+        await ExportShouldChangeNothingAsync();
+    }
+}
