@@ -18,14 +18,24 @@ internal abstract class FileNode(int line)
 
     public static FileMistake TooDeep(int line) => new(line, $"The file is nested more than {DepthMax} levels deep.");
 
+    /// <summary>Readers also call this with the values of all unfinished nodes, which no parent has counted yet.</summary>
+    public static void RequireFew(int values, int line)
+    {
+        if (values > ValuesMax)
+        {
+            throw new FileMistake(line, $"With its aliases written out, the file has more than {ValuesMax} values.");
+        }
+    }
+
     protected void Count(FileNode child, int at)
     {
         _values += child._values;
         Chars += child.Chars;
         _depth = Math.Max(_depth, child._depth + 1);
-        if (_values > ValuesMax || Chars > CharsMax)
+        RequireFew(_values, at);
+        if (Chars > CharsMax)
         {
-            throw new FileMistake(at, $"With its aliases written out, the file has more than {ValuesMax} values or {CharsMax} characters.");
+            throw new FileMistake(at, $"With its aliases written out, the file has more than {CharsMax} characters.");
         }
         if (_depth > DepthMax)
         {

@@ -11,6 +11,7 @@ internal ref struct JsonTree
     private Utf8JsonReader _reader;
     private int _line = 1;
     private int _counted;
+    private int _values;
 
     private JsonTree(string text)
     {
@@ -66,6 +67,7 @@ internal ref struct JsonTree
         ListNode list = new(_line);
         while (Next() != JsonTokenType.EndArray)
         {
+            FileNode.RequireFew(++_values, _line);
             list.Add(ReadNode());
         }
         return list;
@@ -78,6 +80,7 @@ internal ref struct JsonTree
         {
             (string key, int line) = (_reader.GetString()!, _line);
             Next();
+            FileNode.RequireFew(++_values, line);
             map.Add(new Field(key, line, ReadNode()));
         }
         return map;

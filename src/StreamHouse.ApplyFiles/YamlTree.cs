@@ -6,12 +6,9 @@ namespace StreamHouse.ApplyFiles;
 /// <summary>Builds the tree of a YAML text. The library's own tree has no limits for aliases.</summary>
 internal sealed class YamlTree
 {
-    // A merge copies keys, so the limits of the unfinished nodes alone would allow many times the memory.
-    private const int MergedKeysMax = 200_000;
-
     private readonly Dictionary<AnchorName, FileNode> _anchors = [];
     private readonly Parser _parser;
-    private int _mergedKeys;
+    private int _values;
 
     private YamlTree(TextReader text) => _parser = new Parser(text);
 
@@ -28,12 +25,15 @@ internal sealed class YamlTree
         }
         catch (YamlException e)
         {
-            throw Explain(text, (int)e.Start.Line, (int)e.End.Line, e.Message);
+            // Some errors of the library have no place.
+            throw e.End.Index == 0
+                ? Explain(text, tree.Line, int.MaxValue, e.Message)
+                : Explain(text, (int)e.Start.Line, (int)e.End.Line + 1, e.Message);
         }
         catch (Exception e) when (e is InvalidOperationException or ArgumentException or OverflowException)
         {
             // The library fails like this on some open brackets and escapes.
-            throw Explain(text, tree.Line, tree.Line, "Check the brackets and the quotes from here on.");
+            throw Explain(text, tree.Line, tree.Line + 1, "Check the brackets and the quotes from here on.");
         }
     }
 
@@ -42,22 +42,23 @@ internal sealed class YamlTree
         int number = 0;
         foreach (Range range in text.AsSpan().Split('\n'))
         {
-            ReadOnlySpan<char> line = text.AsSpan(range).Trim(' ');
-            if (++number < first || number > last + 1)
+            if (++number >= first - 1 && number <= last && FindSlip(text.AsSpan(range).Trim(' ')) is { } slip)
             {
-                continue;
-            }
-            if (line is ['\t' or '\u00A0', ..])
-            {
-                return new FileMistake(number, $"The line is indented with a {(line[0] == '\t' ? "tab" : "no-break space")}. YAML needs spaces.");
-            }
-            if (line.EndsWith(" *") || line.EndsWith("[*]"))
-            {
-                return new FileMistake(number, "A * begins an alias in YAML. Put it in quotes: \"*\".");
+                return new FileMistake(number, slip);
             }
         }
         return new FileMistake(first, $"This is not valid YAML. {cause}");
     }
+
+    private static string? FindSlip(ReadOnlySpan<char> line) => line switch
+    {
+        _ when line.TrimStart() is [] or ['#', ..] => null,
+        ['\t', ..] => "The line is indented with a tab. YAML needs spaces.",
+        ['`', '`', '`', ..] => "The line is a fence of Markdown. Remove it.",
+        [.., ' ', '*'] or [.., '[', '*', ']'] => "A * begins an alias in YAML. Put it in quotes: \"*\".",
+        _ when line.Contains('\u00A0') => "The line has a no-break space. Replace it with a plain space.",
+        _ => null,
+    };
 
     private FileNode ReadDocuments()
     {
@@ -77,7 +78,7 @@ internal sealed class YamlTree
 
     private FileNode ReadNode(int depth)
     {
-        if (_parser.TryConsume(out AnchorAlias? alias))
+        if (_parser.TryConsume<AnchorAlias>(out AnchorAlias? alias))
         {
             return _anchors.GetValueOrDefault(alias.Value)
                 ?? throw new FileMistake((int)alias.Start.Line, $"The alias *{alias.Value} names no anchor that ends above it.");
@@ -107,6 +108,7 @@ internal sealed class YamlTree
         ListNode list = new(line);
         while (!_parser.TryConsume<SequenceEnd>(out _))
         {
+            FileNode.RequireFew(++_values, Line);
             list.Add(ReadNode(depth + 1));
         }
         return list;
@@ -119,6 +121,7 @@ internal sealed class YamlTree
         while (!_parser.TryConsume<MappingEnd>(out _))
         {
             int keyLine = Line;
+            FileNode.RequireFew(++_values, keyLine);
             TextNode key = ReadNode(depth + 1) as TextNode
                 ?? throw new FileMistake(keyLine, "A key must be text. A template's {{ }} must be filled in first.");
             Field field = new(key.Text, keyLine, ReadNode(depth + 1));
@@ -143,8 +146,9 @@ internal sealed class YamlTree
         foreach (FileNode source in (merge.Value as ListNode)?.Items ?? [merge.Value])
         {
             MapNode defaults = source as MapNode ?? throw new FileMistake(merge.Line, "The key << needs an alias of keys and values.");
-            _mergedKeys += defaults.Fields.Count();
-            map.Merge(_mergedKeys <= MergedKeysMax ? defaults : throw new FileMistake(merge.Line, $"Aliases merge more than {MergedKeysMax} keys."));
+            _values += defaults.Fields.Count();
+            FileNode.RequireFew(_values, merge.Line);
+            map.Merge(defaults);
         }
     }
 }

@@ -22,7 +22,7 @@ internal static class Shown
     public static string Step(string name, string? before, string? after) => $"{Typed(name, before)} -> {Typed(name, after)}";
 
     public static string Values(IEnumerable<KeyValuePair<string, string>> values) =>
-        List(values.Select(value => $"{value.Key} {Typed(value.Key, value.Value)}"));
+        List(values.OrderBy(value => value.Key, StringComparer.Ordinal).Select(value => $"{value.Key} {Typed(value.Key, value.Value)}"));
 
     public static string List(params IEnumerable<string?> parts) => string.Join(", ", parts.Where(part => !string.IsNullOrEmpty(part)));
 
