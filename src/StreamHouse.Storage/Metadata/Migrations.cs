@@ -14,7 +14,7 @@ internal static class Migrations
         FirstTables, ConsumerGroups, Checks, DeletedGroups, Milestones, GroupMembers, Compression, ProducerStates, Fleet, Memberships, Drains,
         DeletedObjects, Merging, SessionFaults, Usage, References, Access, PartitionTransactions,
         TransactionalIds, Compaction, OffsetTurns, Owner, Repairs, ImplicitTransactions, BrokerIds, RaftClusters, Quorums, Checkpoints,
-        Regions, Splits, Balancing, Registry, Queues,
+        Regions, Splits, Balancing, Registry, Queues, PartitionsView,
     ];
 
     /// <summary>The schema version of this program.</summary>
@@ -653,6 +653,23 @@ internal static class Migrations
             refusal          text,
             made_at          bigint NOT NULL,
             PRIMARY KEY (agent_group, number))
+        """,
+    ];
+
+    // Only operators read this view. It leaves out the CoordinatorTopic, and names a single server as streamctl does.
+    // A step that drops or retypes one of its columns must drop the view first.
+    private static string[] PartitionsView(SqlDialect d) =>
+    [
+        """
+        CREATE VIEW partitions AS
+        SELECT t.name AS topic, l.partition AS partition, t.durability AS durability,
+               CASE WHEN s.alone = 1 THEN 'unified' ELSE s.agent_id END AS leader_agent_id, l.epoch AS lease_epoch,
+               s.expires_at AS lease_expires_at, l.log_start_offset AS log_start_offset, l.end_offset AS uploaded_end_offset
+          FROM topics t
+          JOIN partition_leases l ON l.topic_id = t.id
+          LEFT JOIN sessions s ON s.incarnation = l.holder
+         WHERE t.deleted_at IS NULL
+           AND NOT (t.partitions = 32 AND rtrim(t.name, '~') IN ('__group_coordinators', '__group_coordinators.' || coalesce(t.agent_group, '')))
         """,
     ];
 }

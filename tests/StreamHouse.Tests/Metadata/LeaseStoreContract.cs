@@ -28,6 +28,31 @@ public abstract class LeaseStoreContract : MetadataStoreContract
     }
 
     [Fact]
+    public async Task The_view_for_operators_shows_the_partitions_of_live_topics_with_their_leaders()
+    {
+        TopicDescription topic = await CreateTopicAsync(partitions: 2);
+        await CreateTopicAsync(CoordinatorTopic.NameOf(""), CoordinatorTopic.Shards);
+        await CreateTopicAsync(CoordinatorTopic.SpareNameOf("east"), CoordinatorTopic.Shards, group: "east");
+        await RegisterAsync(Id(1), Ttl, agent: "a");
+        await CommitRunAsync(await TakeAsync(new(topic.Id, 1), Id(1)), 0, 7);
+
+        (await ReadAsync()).ShouldBe(["orders/0 object - 0 0..0", "orders/1 object a 1 0..7"]);
+        await Store.CloseSessionAsync(Id(1), Ct);
+        (await ReadAsync())[1].ShouldBe("orders/1 object - 1 0..7");
+        await Store.DeleteTopicAsync(topic.Id, Ct);
+        (await ReadAsync()).ShouldBeEmpty();
+
+        Task<List<string>> ReadAsync() => Sql.ReadAsync(
+            session => session.Query(
+                """
+                SELECT topic || '/' || partition, durability, coalesce(leader_agent_id, '-'), lease_epoch, log_start_offset, uploaded_end_offset
+                  FROM partitions ORDER BY partition
+                """,
+                row => $"{row.Text(0)} {row.Text(1)} {row.Text(2)} {row.Long(3)} {row.Long(4)}..{row.Long(5)}"),
+            Ct);
+    }
+
+    [Fact]
     public async Task A_lease_is_taken_only_at_the_epoch_that_was_observed()
     {
         TopicPartition partition = new((await CreateTopicAsync()).Id, 0);

@@ -80,6 +80,7 @@ public sealed class SqliteFileTests : IDisposable
             ];
             string[] undo =
             [
+                "DROP VIEW partitions",
                 "DELETE FROM partition_leases WHERE group_id = 2", "DROP TABLE deleted_groups", "DROP TABLE membership", "DROP TABLE agents",
                 "DROP TABLE cluster_settings", "DROP INDEX objects_deleted", "DROP TABLE maintenance",
                 "DROP TABLE transactional_ids", "DROP TABLE staged_offsets", "DROP TABLE aborted_transactions",
@@ -107,6 +108,7 @@ public sealed class SqliteFileTests : IDisposable
             ClusterChanges changes = await upgraded.ReadChangesAsync(0, Ct);
             changes.Topics.Select(t => t.Name).ShouldBe(["a", "b", "c"]);
             changes.Leases.Count.ShouldBe(2);
+            (await upgraded.Executor.ReadAsync(s => s.Scalar("SELECT count(*) FROM partitions"), Ct)).ShouldBe(2);
             await upgraded.Executor.WriteAsync(s => s.Execute("DELETE FROM partition_leases WHERE group_id = 3"), Ct);
         }
         await using SqlMetadataStore again = await OpenAsync();
