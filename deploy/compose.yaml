@@ -116,6 +116,7 @@ services:
     volumes:
       - ./compose/prometheus.yaml:/etc/prometheus/prometheus.yml:ro
       - ./prometheus/alerts.yaml:/etc/prometheus/alerts.yaml:ro
+      - ./prometheus/short-names.yaml:/etc/prometheus/short-names.yaml:ro
       - prometheus:/prometheus
 
   grafana:

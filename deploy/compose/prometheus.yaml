@@ -1,7 +1,7 @@
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
-rule_files: [alerts.yaml]
+rule_files: [alerts.yaml, short-names.yaml]
 scrape_configs:
   # The alerts and dashboards need this name.
   - job_name: streamhouse

@@ -98,6 +98,7 @@ public sealed class ComposeTests(S3Gateway gateway)
 
         await RunAsync("promtool", "check", "config", "--syntax-only", file);
         prometheus["scrape_configs"]![0]!["static_configs"]![0]!["targets"].Texts().ShouldBe(Servers(services).Select(s => $"{s}:8080"));
+        prometheus["rule_files"].Texts().Select(name => mounted[$"/etc/prometheus/{name}"]).ShouldContain(PathOf("prometheus/short-names.yaml"));
         mounted.Values.ShouldAllBe(path => Path.Exists(path));
         (await File.ReadAllTextAsync(mounted[$"/etc/prometheus/{prometheus["rule_files"]![0]}"]))
             .ShouldContain($"job=\"{prometheus["scrape_configs"]![0]!["job_name"]}\"");

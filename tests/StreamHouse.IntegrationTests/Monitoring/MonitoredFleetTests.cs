@@ -56,6 +56,8 @@ public sealed class MonitoredFleetTests(S3Server s3) : IClassFixture<S3Server>
         await prometheus.UntilFiresAsync("MetadataUnreachable", fleet.Nodes[0].Http);
         await CheckPageAsync(fleet.Nodes[0]);
         await prometheus.UntilFiresAsync("FailOver");
+        await prometheus.UntilAsync("partition_failover_count > 0");
+        await prometheus.UntilAsync($"count(partition_leader_agent_id{{topic='orders',agent_id='node-2'}}) == {Partitions}");
 
         await Task.WhenAll(fleet.Nodes[0].KillAsync(), fleet.Nodes[1].KillAsync());
         await prometheus.UntilFiresAsync("ServerDown", fleet.Nodes[1].Http);

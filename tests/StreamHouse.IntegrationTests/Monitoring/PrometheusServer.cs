@@ -26,7 +26,7 @@ internal sealed partial class PrometheusServer : IAsyncDisposable
                 .Replace("offsets_age_seconds) > 300", $"offsets_age_seconds) > {5 * SecondsPerMinute}", StringComparison.Ordinal));
         File.WriteAllText(Path.Combine(_folder, "prometheus.yml"), $$"""
             global: { scrape_interval: 1s, evaluation_interval: 1s }
-            rule_files: [alerts.yaml]
+            rule_files: [alerts.yaml, '{{ShortNames}}']
             scrape_configs:
               - job_name: streamhouse
                 static_configs: [{ targets: [{{string.Join(", ", servers.Select(s => $"'{s.Authority}'"))}}] }]
@@ -38,6 +38,9 @@ internal sealed partial class PrometheusServer : IAsyncDisposable
 
     /// <summary>The path of the project's alerts.</summary>
     public static string Rules { get; } = Path.Combine(GuidePages.Root, "deploy/prometheus/alerts.yaml");
+
+    /// <summary>The path of the recording rules for operators. Their windows keep their length.</summary>
+    public static string ShortNames { get; } = Path.Combine(GuidePages.Root, "deploy/prometheus/short-names.yaml");
 
     /// <summary>Waits until a query has a result.</summary>
     /// <param name="query">The query.</param>
