@@ -29,3 +29,12 @@ borrow_packages_of_others() {
   find "$usual_cache" -mindepth 1 -maxdepth 1 ! -name 'streamhouse*' ! -name streamctl -exec ln -s -t "$1/others" {} +
   export NUGET_FALLBACK_PACKAGES=$1/others RunAnalyzers=false
 }
+
+# block HEADING [NUMBER [PAGE]]: prints a fenced block from a section of the page.
+block() {
+  awk -v heading="## $1" -v wanted="${2:-1}" '
+    /^```/ { inside = !inside; count += inside && here; next }
+    !inside && /^## / { here = $0 == heading }
+    inside && here && count == wanted { print; found = 1 }
+    END { if (!found) print "echo \"The page has no such block: " heading "\" >&2; false" }' "${root:?}/docs/use/${3:-install.md}"
+}

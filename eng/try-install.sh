@@ -29,15 +29,6 @@ tune_dotnet
 [ -n "$mode" ] || skip_extras_of_dotnet
 version=$(sed -n 's:.*<Version>\(.*\)</Version>.*:\1:p' "$root/Directory.Build.props")
 
-# block HEADING [NUMBER [PAGE]]: prints a fenced block from a section of the page.
-block() {
-  awk -v heading="## $1" -v wanted="${2:-1}" '
-    /^```/ { inside = !inside; count += inside && here; next }
-    !inside && /^## / { here = $0 == heading }
-    inside && here && count == wanted { print; found = 1 }
-    END { if (!found) print "echo \"The page has no such block: " heading "\" >&2; false" }' "$root/docs/use/${3:-install.md}"
-}
-
 make_files() {
   if [ -n "$given" ]; then
     ln -s "$(cd "$given" && pwd)" "$PACKAGES"
