@@ -35,6 +35,9 @@ declare -A needed=(
   [/usr/bin/zip]=zip
   [/usr/bin/unzip]=unzip
   [/usr/bin/file]=file
+  [/usr/bin/sqlite3]=sqlite3
+  [/usr/bin/qemu-aarch64]=qemu-user
+  [/usr/aarch64-linux-gnu/lib/libstdc++.so.6]=libstdc++6-arm64-cross
   [/usr/bin/zsh]=zsh
   [/usr/bin/fish]=fish
   [/usr/bin/kcat]=kcat
@@ -62,6 +65,7 @@ install_other_packages() {
   for list in "$tests"/*/*/package-lock.json; do eng/packages.sh "$list"; done
   # Without micromamba, the tests of its packages say what is missing.
   ! command -v micromamba || eng/packages.sh $tests/Registry/clients/environment.yml
+  ! command -v micromamba || eng/packages.sh $tests/Deploying/tools/environment.yml
 }
 [ ${#missing[@]} -gt 0 ] || { install_other_packages; exit; }
 

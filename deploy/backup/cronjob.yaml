@@ -1,9 +1,10 @@
-# A daily backup and its drill. docs/operate/recovery.md has the steps to install it.
+# eng/render-kubernetes.sh renders this file from deploy/helm/streamhouse.
+# A regular backup and its drill. docs/operate/recovery.md has the steps to install it.
 apiVersion: batch/v1
 kind: CronJob
 metadata:
   name: streamhouse-backup
-  namespace: streamhouse
+  namespace: "streamhouse"
 spec:
   schedule: "0 2 * * *"
   timeZone: Etc/UTC
@@ -15,49 +16,67 @@ spec:
       template:
         spec:
           restartPolicy: Never
-          enableServiceLinks: false
           automountServiceAccountToken: false
+          # Kubernetes would add variables such as STREAMHOUSE_PORT, which look like settings.
+          enableServiceLinks: false
           securityContext:
             runAsNonRoot: true
+            # The image's user must be able to write the volumes and to read the secrets.
+            fsGroup: 1654
+            fsGroupChangePolicy: OnRootMismatch
             seccompProfile: { type: RuntimeDefault }
           initContainers:
             - name: create
-              image: registry.example.org/streamhouse:0.6.0
               command: [streamctl, backup, create, --to, $(BACKUP_TO)]
-              envFrom: [{ secretRef: { name: streamhouse-backup } }]
-              env: [{ name: STREAMHOUSE_ADDR, value: "http://streamhouse:50051" }]
-              resources:
-                requests: { cpu: 500m, memory: 1Gi }
-                limits: { memory: 1Gi }
-              volumeMounts: [{ name: tmp, mountPath: /tmp }]
-              securityContext:
-                readOnlyRootFilesystem: true
-                allowPrivilegeEscalation: false
-                capabilities: { drop: [ALL] }
-            - name: drill
+              env:
+                - { name: STREAMHOUSE_ADDR, value: "http://streamhouse:50051" }
               image: registry.example.org/streamhouse:0.6.0
-              command: [streamctl, cluster, drill, --from, $(BACKUP_TO)]
-              envFrom: [{ secretRef: { name: streamhouse-backup } }]
+              envFrom: [{ secretRef: { name: "streamhouse-backup" } }]
               resources:
-                requests: { cpu: 500m, memory: 1Gi }
-                limits: { memory: 1Gi }
-              volumeMounts: [{ name: tmp, mountPath: /tmp }]
+                limits:
+                  memory: 1Gi
+                requests:
+                  cpu: 500m
+                  memory: 1Gi
               securityContext:
                 readOnlyRootFilesystem: true
                 allowPrivilegeEscalation: false
                 capabilities: { drop: [ALL] }
+              volumeMounts:
+                - { name: tmp, mountPath: /tmp }
+            - name: drill
+              command: [streamctl, cluster, drill, --from, $(BACKUP_TO)]
+              image: registry.example.org/streamhouse:0.6.0
+              envFrom: [{ secretRef: { name: "streamhouse-backup" } }]
+              resources:
+                limits:
+                  memory: 1Gi
+                requests:
+                  cpu: 500m
+                  memory: 1Gi
+              securityContext:
+                readOnlyRootFilesystem: true
+                allowPrivilegeEscalation: false
+                capabilities: { drop: [ALL] }
+              volumeMounts:
+                - { name: tmp, mountPath: /tmp }
           # This runs only after a successful drill. Otherwise damaged backups would replace the good ones.
           containers:
             - name: prune
-              image: registry.example.org/streamhouse:0.6.0
               command: [streamctl, backup, prune, --from, $(BACKUP_TO), --keep, $(BACKUP_KEEP)]
-              envFrom: [{ secretRef: { name: streamhouse-backup } }]
+              image: registry.example.org/streamhouse:0.6.0
+              envFrom: [{ secretRef: { name: "streamhouse-backup" } }]
               resources:
-                requests: { cpu: 500m, memory: 1Gi }
-                limits: { memory: 1Gi }
-              volumeMounts: [{ name: tmp, mountPath: /tmp }]
+                limits:
+                  memory: 1Gi
+                requests:
+                  cpu: 500m
+                  memory: 1Gi
               securityContext:
                 readOnlyRootFilesystem: true
                 allowPrivilegeEscalation: false
                 capabilities: { drop: [ALL] }
-          volumes: [{ name: tmp, emptyDir: {} }]
+              volumeMounts:
+                - { name: tmp, mountPath: /tmp }
+          volumes:
+            - { name: tmp, emptyDir: {} }

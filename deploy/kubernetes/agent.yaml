@@ -1,93 +1,4 @@
-# The agents lead the partitions. A StatefulSet keeps their names, so a restarted agent gets its partitions back. They keep no data.
-apiVersion: v1
-kind: Service
-metadata:
-  name: streamhouse-agent
-spec:
-  clusterIP: None
-  publishNotReadyAddresses: true
-  selector: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: agent }
-  ports:
-    - { name: kafka, port: 9092, targetPort: kafka }
-    - { name: grpc, port: 50051, targetPort: grpc }
-    - { name: http, port: 8080, targetPort: http }
----
-apiVersion: apps/v1
-kind: StatefulSet
-metadata:
-  name: streamhouse-agent
-spec:
-  serviceName: streamhouse-agent
-  podManagementPolicy: Parallel
-  # The autoscaler sets the number of replicas. A number here would reset it at each "kubectl apply".
-  minReadySeconds: 10
-  selector:
-    matchLabels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: agent }
-  template:
-    metadata:
-      labels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: agent }
-    spec:
-      serviceAccountName: streamhouse
-      # Kubernetes would add variables such as STREAMHOUSE_PORT, which look like settings.
-      enableServiceLinks: false
-      terminationGracePeriodSeconds: 40
-      securityContext:
-        runAsNonRoot: true
-        seccompProfile: { type: RuntimeDefault }
-      topologySpreadConstraints:
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: agent }
-        - topologyKey: kubernetes.io/hostname
-          maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: agent }
-      containers:
-        - name: streamhouse
-          image: streamhouse-agent
-          envFrom:
-            - configMapRef: { name: streamhouse }
-            - secretRef: { name: streamhouse }
-          env:
-            - name: AGENT_ID
-              valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            # Servers find each other in PostgreSQL. A DNS name could still lead to the previous pod.
-            - name: STREAMHOUSE_ADVERTISED_HOST
-              valueFrom: { fieldRef: { fieldPath: status.podIP } }
-            - name: STREAMHOUSE_CLUSTER__ZONE
-              valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
-          ports:
-            - { name: kafka, containerPort: 9092 }
-            - { name: grpc, containerPort: 50051 }
-            - { name: http, containerPort: 8080 }
-            # The image opens this port for the probes. It never has TLS.
-            - { name: health, containerPort: 8079 }
-          startupProbe:
-            httpGet: { path: /health/live, port: health }
-            periodSeconds: 2
-            failureThreshold: 60
-          livenessProbe:
-            httpGet: { path: /health/live, port: health }
-            timeoutSeconds: 5
-          readinessProbe:
-            httpGet: { path: /health/ready, port: health }
-            periodSeconds: 5
-            timeoutSeconds: 5
-          # The load ratio compares the processor time with the limit. Without a limit, it would count all cores of the node.
-          resources:
-            requests: { cpu: "1", memory: 1536Mi }
-            limits: { cpu: "1", memory: 1536Mi }
-          securityContext:
-            readOnlyRootFilesystem: true
-            allowPrivilegeEscalation: false
-            capabilities: { drop: [ALL] }
-          # Only large checkpoints and branches need it.
-          volumeMounts: [{ name: tmp, mountPath: /tmp }]
-      volumes: [{ name: tmp, emptyDir: {} }]
----
+# eng/render-kubernetes.sh renders this file from deploy/helm/streamhouse.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -95,8 +6,23 @@ metadata:
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: agent }
+    matchLabels: { app.kubernetes.io/component: agent, app.kubernetes.io/name: streamhouse }
 ---
+# Gives each pod a permanent name, which resolves before the pod is ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: streamhouse-agent
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: { app.kubernetes.io/component: agent, app.kubernetes.io/name: streamhouse }
+  ports:
+    - { name: kafka, port: 9092, targetPort: kafka }
+    - { name: grpc, port: 50051, targetPort: grpc }
+    - { name: http, port: 8080, targetPort: http }
+---
+# Only the autoscaler sets the number of replicas. A number in its target would reset it at each update.
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:
@@ -109,7 +35,6 @@ spec:
     - type: Pods
       pods:
         metric: { name: streamhouse_load_ratio }
-        # The others must have room for the load of a pod that dies.
         target: { type: AverageValue, averageValue: 600m }
   behavior:
     scaleUp:
@@ -118,3 +43,93 @@ spec:
     scaleDown:
       stabilizationWindowSeconds: 600
       policies: [{ type: Pods, value: 1, periodSeconds: 120 }]
+---
+# The agents lead the partitions. A StatefulSet keeps their names, so a restarted agent gets its partitions back. They keep no data.
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: streamhouse-agent
+spec:
+  serviceName: streamhouse-agent
+  # The pods start together, but an update takes one at a time.
+  podManagementPolicy: Parallel
+  minReadySeconds: 10
+  selector:
+    matchLabels: { app.kubernetes.io/component: agent, app.kubernetes.io/name: streamhouse }
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/component: agent
+        app.kubernetes.io/name: streamhouse
+    spec:
+      serviceAccountName: streamhouse
+      automountServiceAccountToken: false
+      # Kubernetes would add variables such as STREAMHOUSE_PORT, which look like settings.
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        # The image's user must be able to write the volumes and to read the secrets.
+        fsGroup: 1654
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      terminationGracePeriodSeconds: 40
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app.kubernetes.io/component: agent, app.kubernetes.io/name: streamhouse }
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app.kubernetes.io/component: agent, app.kubernetes.io/name: streamhouse }
+      containers:
+        - name: streamhouse
+          image: streamhouse-agent
+          envFrom:
+            - configMapRef: { name: streamhouse }
+            - secretRef: { name: "streamhouse" }
+          env:
+            - name: NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            - name: AGENT_ID
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: STREAMHOUSE_CLUSTER__ZONE
+              valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
+            - name: STREAMHOUSE_ADVERTISED_HOST
+              # Servers find each other in the metadata. A DNS name could still lead to the previous pod.
+              valueFrom: { fieldRef: { fieldPath: status.podIP } }
+          ports:
+            - { name: kafka, containerPort: 9092 }
+            - { name: grpc, containerPort: 50051 }
+            - { name: http, containerPort: 8080 }
+            # The image opens this port for the probes. It never has TLS.
+            - { name: health, containerPort: 8079 }
+          # The port opens at the end of the start, so this probe must outlast STREAMHOUSE_START_TIMEOUT.
+          startupProbe:
+            httpGet: { path: /health/live, port: health }
+            periodSeconds: 2
+            failureThreshold: 60
+          livenessProbe:
+            httpGet: { path: /health/live, port: health }
+            timeoutSeconds: 5
+          readinessProbe:
+            httpGet: { path: /health/ready, port: health }
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources:
+            limits:
+              cpu: "1"
+              memory: 1536Mi
+            requests:
+              cpu: "1"
+              memory: 1536Mi
+          securityContext:
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: tmp, mountPath: /tmp }
+      volumes:
+        - { name: tmp, emptyDir: {} }

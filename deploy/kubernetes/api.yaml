@@ -1,15 +1,26 @@
-# The API servers serve all clients, behind the Service "streamhouse".
+# eng/render-kubernetes.sh renders this file from deploy/helm/streamhouse.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: streamhouse-api
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app.kubernetes.io/component: api, app.kubernetes.io/name: streamhouse }
+---
+# Clients connect here.
 apiVersion: v1
 kind: Service
 metadata:
   name: streamhouse
 spec:
-  selector: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: api }
+  selector: { app.kubernetes.io/component: api, app.kubernetes.io/name: streamhouse }
   ports:
     - { name: kafka, port: 9092, targetPort: kafka }
     - { name: grpc, port: 50051, targetPort: grpc }
     - { name: http, port: 8080, targetPort: http }
 ---
+# The API servers serve all clients, behind one address.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -17,50 +28,55 @@ metadata:
 spec:
   strategy:
     rollingUpdate: { maxUnavailable: 0, maxSurge: 1 }
-  # The autoscaler sets the number of replicas. A number here would reset it at each "kubectl apply".
   minReadySeconds: 10
   selector:
-    matchLabels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: api }
+    matchLabels: { app.kubernetes.io/component: api, app.kubernetes.io/name: streamhouse }
   template:
     metadata:
-      labels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: api }
+      labels:
+        app.kubernetes.io/component: api
+        app.kubernetes.io/name: streamhouse
     spec:
       serviceAccountName: streamhouse
+      automountServiceAccountToken: false
       # Kubernetes would add variables such as STREAMHOUSE_PORT, which look like settings.
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 40
       securityContext:
         runAsNonRoot: true
+        # The image's user must be able to write the volumes and to read the secrets.
+        fsGroup: 1654
+        fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
+      terminationGracePeriodSeconds: 40
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
-            matchLabels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: api }
+            matchLabels: { app.kubernetes.io/component: api, app.kubernetes.io/name: streamhouse }
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
-            matchLabels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: api }
+            matchLabels: { app.kubernetes.io/component: api, app.kubernetes.io/name: streamhouse }
       containers:
         - name: streamhouse
           image: streamhouse
           envFrom:
             - configMapRef: { name: streamhouse }
-            - secretRef: { name: streamhouse }
+            - secretRef: { name: "streamhouse" }
           env:
-            - name: AGENT_ID
-              valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            # Servers find each other in PostgreSQL. A DNS name could still lead to the previous pod.
-            - name: STREAMHOUSE_ADVERTISED_HOST
-              valueFrom: { fieldRef: { fieldPath: status.podIP } }
-            - name: STREAMHOUSE_CLUSTER__ZONE
-              valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
-            - { name: STREAMHOUSE_MODE, value: Distributed }
-            - { name: STREAMHOUSE_ROLE, value: Api }
             - name: NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            - name: AGENT_ID
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: STREAMHOUSE_CLUSTER__ZONE
+              valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
+            - name: STREAMHOUSE_ADVERTISED_HOST
+              # Servers find each other in the metadata. A DNS name could still lead to the previous pod.
+              valueFrom: { fieldRef: { fieldPath: status.podIP } }
+            - { name: STREAMHOUSE_MODE, value: Distributed }
+            - { name: STREAMHOUSE_ROLE, value: Api }
             # Kafka clients cache the advertised addresses. An upgrade changes every pod's address, but not the Service's.
             - name: STREAMHOUSE_KAFKA__ADVERTISED_LISTENERS
               value: internal://streamhouse.$(NAMESPACE).svc:9092
@@ -70,6 +86,7 @@ spec:
             - { name: http, containerPort: 8080 }
             # The image opens this port for the probes. It never has TLS.
             - { name: health, containerPort: 8079 }
+          # The port opens at the end of the start, so this probe must outlast STREAMHOUSE_START_TIMEOUT.
           startupProbe:
             httpGet: { path: /health/live, port: health }
             periodSeconds: 2
@@ -85,27 +102,23 @@ spec:
           lifecycle:
             preStop:
               exec: { command: [sleep, "5"] }
-          # The load ratio compares the processor time with the limit. Without a limit, it would count all cores of the node.
           resources:
-            requests: { cpu: "1", memory: 1536Mi }
-            limits: { cpu: "1", memory: 1536Mi }
+            limits:
+              cpu: "1"
+              memory: 1536Mi
+            requests:
+              cpu: "1"
+              memory: 1536Mi
           securityContext:
             readOnlyRootFilesystem: true
             allowPrivilegeEscalation: false
             capabilities: { drop: [ALL] }
-          # Only large checkpoints and branches need it.
-          volumeMounts: [{ name: tmp, mountPath: /tmp }]
-      volumes: [{ name: tmp, emptyDir: {} }]
+          volumeMounts:
+            - { name: tmp, mountPath: /tmp }
+      volumes:
+        - { name: tmp, emptyDir: {} }
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: streamhouse-api
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: api }
----
+# Only the autoscaler sets the number of replicas. A number in its target would reset it at each update.
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:
@@ -118,7 +131,6 @@ spec:
     - type: Pods
       pods:
         metric: { name: streamhouse_load_ratio }
-        # The others must have room for the load of a pod that dies.
         target: { type: AverageValue, averageValue: 450m }
   behavior:
     scaleUp:

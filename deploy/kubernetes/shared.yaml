@@ -1,4 +1,12 @@
-# Settings of all servers (docs/reference/configuration.md). The database and the bucket are in the Secret "streamhouse", which you create.
+# eng/render-kubernetes.sh renders this file from deploy/helm/streamhouse.
+# The servers never call Kubernetes. A cloud can give this account access to a bucket.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: streamhouse
+automountServiceAccountToken: false
+---
+# Settings of all servers (docs/reference/configuration.md). Passwords and keys are in the Secret "streamhouse".
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -8,10 +16,3 @@ data:
   STREAMHOUSE_LOG_FORMAT: Json
   STREAMHOUSE_SECURITY__CREATE_ADMIN: "true"
   STREAMHOUSE_SHUTDOWN_TIMEOUT: 25s
----
-# The servers never call Kubernetes. A cloud can give this account access to the bucket.
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  name: streamhouse
-automountServiceAccountToken: false

@@ -1,3 +1,13 @@
+# eng/render-kubernetes.sh renders this file from deploy/helm/streamhouse.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: streamhouse-node
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app.kubernetes.io/component: node, app.kubernetes.io/name: streamhouse }
+---
 # The nodes of a Raft cluster. Before you lower the replicas, let the last pods leave: streamctl node leave streamhouse-node-3
 apiVersion: apps/v1
 kind: StatefulSet
@@ -5,57 +15,65 @@ metadata:
   name: streamhouse-node
 spec:
   serviceName: streamhouse-node
-  # The first pod cannot become ready without the others.
+  # The pods start together, but an update takes one at a time.
   podManagementPolicy: Parallel
-  replicas: 3
   minReadySeconds: 10
   selector:
-    matchLabels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: node }
+    matchLabels: { app.kubernetes.io/component: node, app.kubernetes.io/name: streamhouse }
   template:
     metadata:
-      labels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: node }
+      labels:
+        app.kubernetes.io/component: node
+        app.kubernetes.io/name: streamhouse
     spec:
+      serviceAccountName: streamhouse
       automountServiceAccountToken: false
       # Kubernetes would add variables such as STREAMHOUSE_PORT, which look like settings.
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 40
       securityContext:
         runAsNonRoot: true
-        # The image's user must be able to write the volume and to read the secret.
+        # The image's user must be able to write the volumes and to read the secrets.
         fsGroup: 1654
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
+      terminationGracePeriodSeconds: 340
       # Two voters on one machine would fail together.
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
-                matchLabels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: node }
+                matchLabels: { app.kubernetes.io/component: node, app.kubernetes.io/name: streamhouse }
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
-            matchLabels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: node }
+            matchLabels: { app.kubernetes.io/component: node, app.kubernetes.io/name: streamhouse }
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app.kubernetes.io/component: node, app.kubernetes.io/name: streamhouse }
       containers:
         - name: streamhouse
           image: streamhouse
           envFrom:
             - configMapRef: { name: streamhouse-node }
           env:
-            - name: AGENT_ID
-              valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
-            - { name: PODS, value: "streamhouse-node.$(NAMESPACE).svc" }
-            - { name: STREAMHOUSE_ADVERTISED_HOST, value: "$(AGENT_ID).$(PODS)" }
-            - { name: STREAMHOUSE_CLUSTER__SEEDS, value: "streamhouse-node-0.$(PODS),streamhouse-node-1.$(PODS),streamhouse-node-2.$(PODS)" }
-            - { name: STREAMHOUSE_CLUSTER__DNS, value: "$(PODS)" }
+            - name: AGENT_ID
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: STREAMHOUSE_CLUSTER__ZONE
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
+            - name: STREAMHOUSE_ADVERTISED_HOST
+              value: $(AGENT_ID).streamhouse-node.$(NAMESPACE).svc
+            - { name: PODS, value: "streamhouse-node.$(NAMESPACE).svc" }
+            - { name: STREAMHOUSE_CLUSTER__SEEDS, value: "streamhouse-node-0.$(PODS),streamhouse-node-1.$(PODS),streamhouse-node-2.$(PODS)" }
+            - { name: STREAMHOUSE_CLUSTER__DNS, value: "$(PODS)" }
             - name: STREAMHOUSE_SECURITY__ADMIN_PASSWORD
-              valueFrom: { secretKeyRef: { name: streamhouse-node, key: admin-password } }
+              valueFrom: { secretKeyRef: { name: "streamhouse-node", key: admin-password } }
           ports:
             - { name: kafka, containerPort: 9092 }
             - { name: grpc, containerPort: 50051 }
@@ -63,7 +81,7 @@ spec:
             - { name: peers, containerPort: 50052 }
             # The image opens this port for the probes. It never has TLS.
             - { name: health, containerPort: 8079 }
-          # The port opens when the cluster has a leader, so this probe must outlast STREAMHOUSE_START_TIMEOUT.
+          # The port opens at the end of the start, so this probe must outlast STREAMHOUSE_START_TIMEOUT.
           startupProbe:
             httpGet: { path: /health/live, port: health }
             periodSeconds: 2
@@ -71,15 +89,30 @@ spec:
           livenessProbe:
             httpGet: { path: /health/live, port: health }
             timeoutSeconds: 5
+            # A node that hangs cannot answer whether it may stop.
+            terminationGracePeriodSeconds: 40
           # A started pod is ready when it has its vote, its replicas and its copies. Updates and the disruption budget wait for that.
           readinessProbe:
             httpGet: { path: /health/ready, port: health }
             periodSeconds: 5
             timeoutSeconds: 5
-          # No limit on processor time, because a throttled leader misses its heartbeats.
+          # The node keeps serving until the others can do without it, or until the time is over.
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                  - sh
+                  - -c
+                  - >-
+                    STREAMHOUSE_PASSWORD="$STREAMHOUSE_SECURITY__ADMIN_PASSWORD"
+                    streamctl node check "$AGENT_ID" --restart --wait --timeout 300s
+                    --user admin --addr "http://$STREAMHOUSE_ADVERTISED_HOST:50051"
           resources:
-            requests: { cpu: "1", memory: 1536Mi }
-            limits: { memory: 1536Mi }
+            limits:
+              memory: 1536Mi
+            requests:
+              cpu: "1"
+              memory: 1536Mi
           securityContext:
             readOnlyRootFilesystem: true
             allowPrivilegeEscalation: false
@@ -91,24 +124,16 @@ spec:
       volumes:
         - name: secret
           secret:
-            secretName: streamhouse-node
-            # Owner and group may read: 0440.
             defaultMode: 288
-            items: [{ key: peer-secret, path: peer-secret }]
+            items:
+            - key: peer-secret
+              path: peer-secret
+            secretName: streamhouse-node
         - { name: tmp, emptyDir: {} }
   volumeClaimTemplates:
-    - metadata:
-        name: data
+    - metadata: { name: data }
       spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: { storage: 50Gi }
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: streamhouse-node
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: node }
+  replicas: 3

@@ -1,4 +1,5 @@
-# Gives each pod a permanent name. No pod is ready until the nodes have elected a leader, so the names must resolve before that.
+# eng/render-kubernetes.sh renders this file from deploy/helm/streamhouse.
+# Gives each pod a permanent name, which resolves before the pod is ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -6,17 +7,17 @@ metadata:
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: node }
+  selector: { app.kubernetes.io/component: node, app.kubernetes.io/name: streamhouse }
   ports:
     - { name: peers, port: 50052, targetPort: peers }
 ---
-# Clients connect here first. They then learn the names of the pods.
+# Clients connect here.
 apiVersion: v1
 kind: Service
 metadata:
   name: streamhouse
 spec:
-  selector: { app.kubernetes.io/name: streamhouse, app.kubernetes.io/component: node }
+  selector: { app.kubernetes.io/component: node, app.kubernetes.io/name: streamhouse }
   ports:
     - { name: kafka, port: 9092, targetPort: kafka }
     - { name: grpc, port: 50051, targetPort: grpc }

@@ -15,6 +15,7 @@ namespace StreamHouse.IntegrationTests.Deploying;
 internal sealed partial class Site(S3Server bucket, string database) : IAsyncDisposable
 {
     public const string Deployment = "docs/operate/deployment.md";
+    public const string Helm = "docs/operate/helm.md";
     public const string Migration = "docs/operate/migration.md";
 
     private readonly string _network = $"127.{Random.Shared.Next(100, 250)}.{Random.Shared.Next(250)}";
@@ -22,7 +23,7 @@ internal sealed partial class Site(S3Server bucket, string database) : IAsyncDis
     private readonly List<ServerProcess> _servers = [];
 
     /// <summary>The guides that need a site. The tests of this folder check them instead of <see cref="GuideTests"/>.</summary>
-    public static IReadOnlyList<string> Pages { get; } = [Deployment, Migration];
+    public static IReadOnlyList<string> Pages { get; } = [Deployment, Helm, Migration];
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("streamhouse-site-").FullName;
 

@@ -31,6 +31,9 @@ internal sealed class TestAuthority : IDisposable
     /// <summary>The address that new certificates name. No test listens at the default.</summary>
     public IPAddress Address { get; set; } = IPAddress.Broadcast;
 
+    /// <summary>The host names that new certificates name.</summary>
+    public List<string> Hosts { get; } = [];
+
     /// <summary>The only extended key usage of new certificates, as an OID. Null allows all.</summary>
     public string? Usage { get; set; }
 
@@ -52,6 +55,7 @@ internal sealed class TestAuthority : IDisposable
         }
         SubjectAlternativeNameBuilder names = new();
         names.AddIpAddress(Address);
+        Hosts.ForEach(names.AddDnsName);
         request.CertificateExtensions.Add(names.Build());
         if (Url is not null)
         {

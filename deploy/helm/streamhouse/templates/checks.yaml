@@ -1,0 +1,30 @@
+{{- /* Refuses values that do not fit together. values.schema.json checks each by itself. */ -}}
+{{- if not (regexMatch "^[a-z][a-z0-9-]{0,44}$" .Release.Name) }}
+  {{- fail "The release's name begins the names of Services and pods. Begin it with a letter, and use no dots and at most 45 characters." }}
+{{- end }}
+{{- if and .Values.tls.secret (ne .Values.mode "single") (not .Values.tls.peerSecret) }}
+  {{- fail "tls.peerSecret: with TLS, several servers need a certificate for their calls to each other." }}
+{{- end }}
+{{- if and .Values.tls.peerSecret (eq .Values.tls.peerSecret .Values.tls.secret) }}
+  {{- fail "tls.peerSecret: it needs an authority of its own. Otherwise each certificate of the clients' authority could pose as a server." }}
+{{- end }}
+{{- if and .Values.external.host (not .Values.tls.secret) (not .Values.external.allowClearText) }}
+  {{- fail "external.host: passwords would travel in clear text. Set tls.secret, or external.allowClearText for a private network." }}
+{{- end }}
+{{- if and .Values.cold.enabled (ne .Values.mode "fleet") }}
+  {{- fail "cold.enabled: the chart has cold servers only for mode=fleet." }}
+{{- end }}
+{{- if and (kindIs "string" .Values.apply) (regexMatch "^[^:#{\\n]+$" .Values.apply) }}
+  {{- fail "apply: it takes the contents of a file, not its name. Use --set-file apply=FILE." }}
+{{- end }}
+{{- range $kind, $own := pick .Values "agent" "api" "cold" }}
+  {{- if gt (int $own.minReplicas) (int $own.maxReplicas) }}
+    {{- fail (printf "%s.minReplicas: it is above maxReplicas." $kind) }}
+  {{- end }}
+{{- end }}
+{{- /* An upgrade without the former values would otherwise replace a cluster with one empty server. */ -}}
+{{- range $mode, $kind := omit (dict "single" "server" "cluster" "node" "fleet" "agent") .Values.mode }}
+  {{- if lookup "apps/v1" "StatefulSet" $.Release.Namespace (printf "%s-%s" $.Release.Name $kind) }}
+    {{- fail (printf "mode: this release runs with mode=%s, and its records would stay behind. Keep the mode, or install another release." $mode) }}
+  {{- end }}
+{{- end }}

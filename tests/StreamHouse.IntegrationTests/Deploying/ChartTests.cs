@@ -1,0 +1,98 @@
+using System.Text.Json.Nodes;
+using k8s.Models;
+using StreamHouse.IntegrationTests.Guides;
+using StreamHouse.IntegrationTests.Support;
+using static StreamHouse.IntegrationTests.Deploying.DeployFiles;
+
+namespace StreamHouse.IntegrationTests.Deploying;
+
+/// <summary>What Helm renders, and what it refuses.</summary>
+public sealed class ChartTests : FolderTest
+{
+    [Fact]
+    public async Task The_plain_files_are_current()
+    {
+        await Chart.ToolsAsync();
+        await RunAsync(Path.Combine(GuidePages.Root, "eng/render-kubernetes.sh"), "--check");
+
+        string version = $"{Yaml(Read("helm/streamhouse/Chart.yaml"))["appVersion"]}";
+        $"{Yaml(Read("kubernetes/kustomization.yaml"))["images"]![0]!["newTag"]}".ShouldBe(version);
+        Read("../Directory.Build.props").ShouldContain($"<Version>{version}");
+    }
+
+    [Theory]
+    [InlineData("mod: cluster", "'mod' not allowed")]
+    [InlineData("mode: raft", "'single', 'cluster', 'fleet'")]
+    [InlineData("tls: { secert: a }", "'secert' not allowed")]
+    [InlineData("node: { resources: { limits: { memroy: 1Gi } } }", "memroy")]
+    [InlineData("node: { replicas: 2 }", "/node/replicas")]
+    [InlineData("settings: { 'Recovery:Window': 1h }", "Recovery:Window")]
+    [InlineData("settings: { STREAMHOUSE_SECURITY__ADMIN_PASSWORD: a }", "the chart sets this variable itself")]
+    [InlineData("apply: { topics: [{ settings: { retention.ms: 9223372036854775807 } }] }", "/apply/topics/0/settings/retention.ms")]
+    [InlineData("apply: topics.yaml", "--set-file")]
+    [InlineData("external: { host: 'https://a' }", "/external/host")]
+    [InlineData("external: { host: a }", "clear text")]
+    [InlineData("{ mode: cluster, tls: { secret: a } }", "tls.peerSecret")]
+    [InlineData("{ mode: fleet, tls: { secret: a, peerSecret: a } }", "an authority of its own")]
+    [InlineData("cold: { enabled: true }", "only for mode=fleet")]
+    [InlineData("agent: { minReplicas: 10 }", "agent.minReplicas")]
+    public async Task Wrong_values_are_refused_with_their_cause(string values, string cause)
+    {
+        ToolRun run = await Chart.TryRenderAsync(values);
+
+        run.ExitCode.ShouldBe(1);
+        run.Error.ShouldContain(cause);
+    }
+
+    [Fact]
+    public async Task Large_numbers_keep_their_digits()
+    {
+        Chart chart = await Chart.RenderAsync("""
+            settings: { STREAMHOUSE_MEMORY_BYTES_MAX: 1000000000, STREAMHOUSE_SECURITY__CREATE_ADMIN: false }
+            apply: { topics: [{ name: a, settings: { retention.ms: 604800000, retention.bytes: 9007199254740991 } }] }
+            """);
+
+        IDictionary<string, string> variables = chart.Named<V1ConfigMap>("events").Data;
+        (variables["STREAMHOUSE_MEMORY_BYTES_MAX"], variables["STREAMHOUSE_SECURITY__CREATE_ADMIN"]).ShouldBe(("1000000000", "false"));
+        FileOf(chart).ShouldContain("retention.ms: 604800000\n");
+        FileOf(chart).ShouldContain("retention.bytes: 9007199254740991\n");
+    }
+
+    [Fact]
+    public async Task A_file_arrives_unchanged()
+    {
+        const string Text = "\uFEFF---\r\n# {{ .Release.Name }}\t\"ä\" \\ $(A)\r\ntopics: [{name: no, partitions: 010}]\n\n";
+        string file = Path.Combine(Folder, "topics.yaml");
+        await File.WriteAllTextAsync(file, Text, Ct);
+
+        FileOf(await Chart.RenderAsync("", "--set-file", $"apply={file}")).ShouldBe(Text);
+    }
+
+    [Theory]
+    [InlineData("settings.STREAMHOUSE_LOG_LEVEL=Debug", true)]
+    [InlineData("apply.topics[0].partitions=4", true)]
+    [InlineData("node.replicas=4", false)]
+    public async Task Only_a_change_that_the_servers_read_restarts_them(string change, bool restarts)
+    {
+        (await PodAsync("mode=cluster") != await PodAsync($"mode=cluster,{change}")).ShouldBe(restarts);
+
+        static async Task<string> PodAsync(string values) =>
+            k8s.KubernetesYaml.Serialize((await Chart.RenderAsync(Chart.Example, "--set", values)).Named<V1StatefulSet>("events-node").Spec.Template);
+    }
+
+    [Fact]
+    public async Task Monitoring_has_all_rules_and_dashboards()
+    {
+        Chart chart = await Chart.RenderAsync(Chart.Example);
+
+        foreach (string name in (string[])["alerts", "short-names"])
+        {
+            JsonNode rules = chart.Monitoring.Single(o => $"{o["metadata"]!["name"]}" == $"events-{name}")["spec"]!;
+            rules.ToJsonString().ShouldBe(Yaml(Read($"prometheus/{name}.yaml")).ToJsonString());
+        }
+        chart.Named<V1ConfigMap>("events-dashboards").Data.Values
+            .ShouldBe(Directory.GetFiles(PathOf("grafana")).Select(File.ReadAllText), ignoreOrder: true);
+    }
+
+    private static string FileOf(Chart chart) => chart.Named<V1ConfigMap>("events-apply").Data["apply.yaml"];
+}
