@@ -108,6 +108,7 @@ public sealed class ChartRunTests(S3Gateway gateway) : FolderTest
         try
         {
             await site.StartAsync(site.Pods);
+            await ShouldHaveAppliedAsync(site);
             return site;
         }
         catch
@@ -126,6 +127,13 @@ public sealed class ChartRunTests(S3Gateway gateway) : FolderTest
         {
             ["tls.crt"] = File.ReadAllText(certificate), ["tls.key"] = File.ReadAllText(key), ["ca.crt"] = File.ReadAllText(authority.Path),
         };
+    }
+
+    private async Task ShouldHaveAppliedAsync(ChartSite site)
+    {
+        const string Read = """curl -sS --cacert clients.pem -u "admin:$STREAMHOUSE_PASSWORD" $HTTP/v1/topics/orders""";
+        const string ThreeDays = "259200000";
+        await Eventually.ValueAsync(() => ClientAsync(site, "inside", Read), topic => topic.Contains(ThreeDays, StringComparison.Ordinal));
     }
 
     // Writes over gRPC, reads over Kafka's protocol, and asks HTTP without a login.

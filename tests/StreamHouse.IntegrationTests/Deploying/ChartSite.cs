@@ -63,7 +63,7 @@ internal sealed class ChartSite : IAsyncDisposable
             {
                 await Eventually.TrueAsync(() => PassesAsync(pod, probe.HttpGet), $"{pod.Name}{probe.HttpGet.Path}", () => pod.Process!.Log);
             }
-            pod.Process!.Log.ShouldNotMatch("Ignoring the environment variable (?!STREAMHOUSE_APPLY)");
+            pod.Process!.Log.ShouldNotContain("Ignoring the environment variable");
         }
     }
 
