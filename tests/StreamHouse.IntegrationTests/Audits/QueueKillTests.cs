@@ -1,7 +1,6 @@
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Tests.Sites;
-using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Audits;
 
