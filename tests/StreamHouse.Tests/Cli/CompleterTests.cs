@@ -31,8 +31,8 @@ public sealed class CompleterTests
     [InlineData("produce orders -- --k", "")]
     [InlineData("topic describe o", "")]
     [InlineData("nonsense ",
-        "topic produce consume offsets schema group queue apply export transaction segment wal status health top cost cluster checkpoint backup "
-        + "mirror agent node partition user acl quota context bench completion help")]
+        "topic produce consume offsets schema group queue apply export transaction service segment wal status health top cost cluster checkpoint "
+        + "backup mirror agent node partition user acl quota context bench completion help")]
     public async Task Words_that_can_follow_are_found(string line, string expected)
     {
         List<string> found = await FindAsync(line);
