@@ -11,6 +11,8 @@ internal static class ListSettings
         "Security:SuperUsers" or "Security:TokenAudience" => ';',
         "Cluster:Seeds" or "Security:Mechanisms" or "Security:CertificateRules" or "Console:Hosts" or "Http:Hosts" => ',',
         "Kafka:Listeners" or "Kafka:AdvertisedListeners" or "Kafka:TlsListeners" or $"Links:{OptionSection.Placeholder}:Address" => ',',
+        $"Links:{OptionSection.Placeholder}:TokenExtensions" => ',',
+        $"Links:{OptionSection.Placeholder}:TokenScope" => ' ',
         _ => null,
     };
 }
