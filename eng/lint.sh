@@ -23,7 +23,7 @@ while IFS= read -r -d '' file; do
     tests/*.py) python+=("$file") ;;
     *.py) python+=("$file") typed+=("$file") ;;
     *.js | *.cjs | *.mjs) javascript+=("$file") ;;
-    *) [[ ${file##*/} = *.* ]] || ! head -n 1 "$file" | grep -qE '^#!.*\b(ba)?sh\b' || shell+=("$file") ;;
+    *) [[ ${file##*/} = *.* || -d $file ]] || ! head -n 1 "$file" | grep -qE '^#!.*\b(ba)?sh\b' || shell+=("$file") ;;
   esac
 done < <(git diff -z --name-only --find-renames -l0 --diff-filter=A $exempt --; git ls-files -z --others --exclude-standard)
 
