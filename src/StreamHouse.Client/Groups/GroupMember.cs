@@ -15,6 +15,7 @@ internal sealed class GroupMember : IAsyncDisposable
     private static readonly TimeSpan MissingTopicInterval = TimeSpan.FromSeconds(2);
 
     private readonly CancellationTokenSource _stop = new();
+    private readonly CancellationTokenSource _stopJoin;
     private readonly TaskCompletionSource _finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly MemberSignals _signals = new();
     private readonly string _group;
@@ -43,6 +44,7 @@ internal sealed class GroupMember : IAsyncDisposable
         _owner = owner;
         _gate = gate;
         _clock = clock;
+        _stopJoin = new CancellationTokenSource(Timeout.InfiniteTimeSpan, clock);
         _log = log;
         _backoff = new Backoff(options.Retry, random);
         _state = new MemberState(options.Membership.IsCooperative, options.Membership.InstanceId);
@@ -88,9 +90,11 @@ internal sealed class GroupMember : IAsyncDisposable
     /// <summary>Releases the partitions, commits processed records if automatic commits are on, and leaves the group.</summary>
     public async ValueTask DisposeAsync()
     {
+        _stopJoin.CancelAfter(OffsetCommitter.TimeoutMax);
         _stop.Cancel();
         await _finished.Task.OffContext();
         _stop.Dispose();
+        _stopJoin.Dispose();
     }
 
     private async Task RunAsync()
@@ -101,7 +105,7 @@ internal sealed class GroupMember : IAsyncDisposable
             {
                 await BeMemberAsync(_stop.Token).OffContext();
             }
-            catch (OperationCanceledException)
+            catch (Exception e) when (e is OperationCanceledException || (e is StreamHouseException && _stop.IsCancellationRequested))
             {
                 // The consumer is being disposed of.
             }
@@ -152,6 +156,19 @@ internal sealed class GroupMember : IAsyncDisposable
             }
         }
 
+        // A disposal lets a begun join end. Otherwise its last commit would name an old generation, and the next owner would repeat records.
+        ct.ThrowIfCancellationRequested();
+        SyncGroupResponse synced = await EnterGenerationAsync(_state.Owned.Count > 0 ? _stopJoin.Token : ct).OffContext();
+        ct.ThrowIfCancellationRequested();
+        await ApplyAsync(
+            ConsumerProtocol.ReadAssignment(synced.Assignment.Span)
+                ?? throw new StreamHouseException(StreamHouseErrorCode.Protocol, $"The leader of {_group} sent a malformed assignment."),
+            ct).OffContext();
+        _backoff.Reset();
+    }
+
+    private async Task<SyncGroupResponse> EnterGenerationAsync(CancellationToken ct)
+    {
         // A pending join keeps the session alive, so heartbeats pause.
         _heartbeats.Member = null;
         JoinGroupResponse joined = await _calls.JoinAsync(_state.MemberId, _state.Subscribe(Volatile.Read(ref _topics)), ct).OffContext();
@@ -176,12 +193,7 @@ internal sealed class GroupMember : IAsyncDisposable
                 assignments = _leader.Assign(members, joined.Protocol, _options.Membership.Strategies);
             }
         }
-        SyncGroupResponse synced = await _calls.SyncAsync(member, assignments, ct).OffContext();
-        await ApplyAsync(
-            ConsumerProtocol.ReadAssignment(synced.Assignment.Span)
-                ?? throw new StreamHouseException(StreamHouseErrorCode.Protocol, $"The leader of {_group} sent a malformed assignment."),
-            ct).OffContext();
-        _backoff.Reset();
+        return await _calls.SyncAsync(member, assignments, ct).OffContext();
     }
 
     private async Task ApplyAsync(List<TopicPartition> assigned, CancellationToken ct)

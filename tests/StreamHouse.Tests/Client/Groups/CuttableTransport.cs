@@ -11,6 +11,9 @@ internal sealed class CuttableTransport(IClientTransport inner) : IClientTranspo
 {
     public bool IsCut { get; set; }
 
+    /// <summary>Holds back the responses to joins until it completes.</summary>
+    public Task JoinDelay { get; set; } = Task.CompletedTask;
+
     public async Task<TResponse> CallAsync<TRequest, TResponse>(
         Method<TRequest, TResponse> method, TRequest request, TimeSpan timeout, CancellationToken ct)
         where TRequest : class, IMessage<TRequest>, new()
@@ -18,6 +21,7 @@ internal sealed class CuttableTransport(IClientTransport inner) : IClientTranspo
     {
         ThrowIfCut();
         TResponse response = await inner.CallAsync(method, request, timeout, ct);
+        await (request is JoinGroupRequest ? JoinDelay.WaitAsync(ct) : Task.CompletedTask);
         ThrowIfCut();
         return response;
     }
