@@ -28,7 +28,8 @@ public static class OutboxPublishing
 
     /// <summary>
     /// Saves the changes and the noted records, all or none. It joins the current transaction, or else commits its own. After a failure, changes and
-    /// notes are still pending. A failed commit is never retried, because it may have succeeded.
+    /// notes are still pending, or else the context refuses to save until its tracker is cleared.
+    /// A failed commit is never retried, because it may have succeeded.
     /// </summary>
     /// <returns>The number of saved entities.</returns>
     public static Task<int> SaveAndPublishAsync(this DbContext db, CancellationToken ct = default)

@@ -1,5 +1,5 @@
+using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore;
-using StreamHouse.Client.Async;
 using StreamHouse.Client.EntityFrameworkCore.Tables;
 
 namespace StreamHouse.Client.EntityFrameworkCore.Saving;
@@ -10,13 +10,18 @@ namespace StreamHouse.Client.EntityFrameworkCore.Saving;
 /// </summary>
 internal static class Notes
 {
-    private static readonly AsyncLocal<DbContext?> Saving = new();
+    // A running save has its own list, because an override may clear the tracker after it has written the entities.
+    private static readonly ConditionalWeakTable<DbContext, List<Task<OutboxRow>>> Saving = [];
     private static long _count;
 
     public static void Add(DbContext db, Task<OutboxRow> row)
     {
         db.Require<OutboxRow>();
         db.Attach(new OutboxRow { Lane = -1, Number = Interlocked.Increment(ref _count), Noted = row });
+        if (Saving.TryGetValue(db, out List<Task<OutboxRow>>? rows))
+        {
+            rows.Add(row);
+        }
         db.SavingChanges -= RefusePlainSave;
         db.SavingChanges += RefusePlainSave;
 
@@ -25,30 +30,37 @@ internal static class Notes
         db.SavedChanges += RefusePlainSave;
     }
 
-    /// <summary>Returns the rows in the order of their notes, once all are serialized.</summary>
-    public static Task<OutboxRow[]> ReadAsync(DbContext db, CancellationToken ct) => Task.WhenAll(Of(db).Select(note => note.Noted!)).WaitAsync(ct);
-
-    /// <summary>Saves the context's entities despite its notes. Their changes stay pending, so that a retry writes them again.</summary>
-    public static async Task<int> SaveEntitiesAsync(DbContext db, CancellationToken ct)
+    /// <summary>Permits plain saves until <see cref="EndSave"/>. Returns the rows in the order of their notes. Later ones join that list.</summary>
+    public static List<Task<OutboxRow>> BeginSave(DbContext db)
     {
-        Saving.Value = db;
-        return await db.SaveChangesAsync(acceptAllChangesOnSuccess: false, ct).OffContext();
+        List<Task<OutboxRow>> rows = Of(db).ConvertAll(note => note.Noted!);
+        Saving.Add(db, rows);
+        return rows;
     }
 
-    /// <summary>Drops the notes, and returns whether there were any.</summary>
-    public static bool Clear(DbContext db)
+    public static bool IsSaving(DbContext db) => Saving.TryGetValue(db, out _);
+
+    public static void EndSave(DbContext db) => Saving.Remove(db);
+
+    /// <summary>Adds a note that fails each save, until the tracker is cleared.</summary>
+    public static void Spoil(DbContext db)
     {
-        List<OutboxRow> notes = Of(db);
-        notes.ForEach(note => db.Entry(note).State = EntityState.Detached);
-        return notes.Count > 0;
+        Task<OutboxRow> refusal = Task.FromException<OutboxRow>(new InvalidOperationException(
+            "A save has failed after the context accepted its changes. Use a new context or call ChangeTracker.Clear, and repeat the work."));
+
+        // Most contexts end without another save. That must not raise UnobservedTaskException.
+        _ = refusal.Exception;
+        Add(db, refusal);
     }
+
+    public static void Clear(DbContext db) => Of(db).ForEach(note => db.Entry(note).State = EntityState.Detached);
 
     private static List<OutboxRow> Of(DbContext db) =>
         [.. db.ChangeTracker.Entries<OutboxRow>().Select(entry => entry.Entity).Where(row => row.Noted is not null).OrderBy(note => note.Number)];
 
     private static void RefusePlainSave(object? sender, EventArgs e)
     {
-        if (sender is DbContext db && Saving.Value != db && Of(db).Count > 0)
+        if (sender is DbContext db && !IsSaving(db) && Of(db).Count > 0)
         {
             throw new InvalidOperationException("The context has records to publish. Call SaveAndPublishAsync instead of SaveChanges.");
         }

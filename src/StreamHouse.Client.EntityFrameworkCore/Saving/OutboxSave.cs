@@ -8,42 +8,81 @@ using StreamHouse.Client.EntityFrameworkCore.Tables;
 namespace StreamHouse.Client.EntityFrameworkCore.Saving;
 
 /// <summary>Writes a context's entities and its noted records, all or none.</summary>
-internal static class OutboxSave
+internal sealed class OutboxSave(DbContext db, List<Task<OutboxRow>> noted)
 {
     private const string Savepoint = "streamhouse_outbox";
 
+    private readonly EntitySave _entities = new(db);
+
     public static async Task<int> RunAsync(DbContext db, CancellationToken ct)
     {
-        // No lock of this save waits for the schema registry.
-        await Notes.ReadAsync(db, ct).OffContext();
-        Task<int> saving = db.Database.CurrentTransaction is { } own ? JoinAsync(db, own, ct)
-            : (Transaction.Current ?? db.Database.GetEnlistedTransaction()) is { } ambient ? JoinAsync(db, ambient, ct)
-            : CommitAsync(db, ct);
-        int saved = await saving.OffContext();
-        db.ChangeTracker.AcceptAllChanges();
-        if (Notes.Clear(db))
+        if (Notes.IsSaving(db))
         {
+            // The outer save writes the records. The other overload could be the caller, and would then call itself without end.
+            return await db.SaveChangesAsync(acceptAllChangesOnSuccess: true, ct).OffContext();
+        }
+        try
+        {
+            return await new OutboxSave(db, Notes.BeginSave(db)).SaveAsync(ct).OffContext();
+        }
+        finally
+        {
+            Notes.EndSave(db);
+        }
+    }
+
+    private async Task<int> SaveAsync(CancellationToken ct)
+    {
+        // No lock of this save waits for the schema registry.
+        await Task.WhenAll(noted).WaitAsync(ct).OffContext();
+        Task<int> saving = db.Database.CurrentTransaction is { } own ? JoinAsync(own, ct)
+            : (Transaction.Current ?? db.Database.GetEnlistedTransaction()) is { } ambient ? JoinAsync(ambient, ct)
+            : CommitAsync(ct);
+        int saved;
+        try
+        {
+            saved = await saving.OffContext();
+        }
+        catch when (_entities.HasAccepted)
+        {
+            // Another save would publish the records without their entities.
+            Notes.Spoil(db);
+            throw;
+        }
+        _entities.Complete();
+        if (noted.Count > 0)
+        {
+            Notes.Clear(db);
             OutboxLink.Of(db).OnSaved();
         }
         return saved;
     }
 
     // The commit is outside the retries. If only its response were lost, a retry would save and publish everything twice.
-    private static async Task<int> CommitAsync(DbContext db, CancellationToken ct)
+    private async Task<int> CommitAsync(CancellationToken ct)
     {
-        (IDbContextTransaction transaction, int saved) =
-            await db.Database.CreateExecutionStrategy().ExecuteAsync(db, BeginAndWriteAsync, ct).OffContext();
+        Task<(IDbContextTransaction, int)> last = await db.Database.CreateExecutionStrategy().ExecuteAsync(AttemptAsync, ct).OffContext();
+        (IDbContextTransaction transaction, int saved) = await last.OffContext();
         await using ConfiguredAsyncDisposable ending = transaction.OffContext();
         await transaction.CommitAsync(ct).OffContext();
         return saved;
     }
 
-    private static async Task<(IDbContextTransaction, int)> BeginAndWriteAsync(DbContext db, CancellationToken ct)
+    // It throws only a failure that the strategy may retry. Any other stays in the returned task.
+    private async Task<Task<(IDbContextTransaction, int)>> AttemptAsync(CancellationToken ct)
+    {
+        Task<(IDbContextTransaction, int)> attempt = BeginAndWriteAsync(ct);
+        await attempt.EndOffContext();
+        await (_entities.IsRepeatable ? attempt : Task.CompletedTask).OffContext();
+        return attempt;
+    }
+
+    private async Task<(IDbContextTransaction, int)> BeginAndWriteAsync(CancellationToken ct)
     {
         IDbContextTransaction transaction = await db.Database.BeginTransactionAsync(ct).OffContext();
         try
         {
-            return (transaction, await WriteAsync(db, ct).OffContext());
+            return (transaction, await WriteAsync(ct).OffContext());
         }
         catch
         {
@@ -53,13 +92,13 @@ internal static class OutboxSave
     }
 
     // The caller may catch a failure and commit. That must leave no entity without its record, and no gap in a lane.
-    private static async Task<int> JoinAsync(DbContext db, IDbContextTransaction transaction, CancellationToken ct)
+    private async Task<int> JoinAsync(IDbContextTransaction transaction, CancellationToken ct)
     {
         bool hasSavepoint = transaction.SupportsSavepoints;
         await (hasSavepoint ? transaction.CreateSavepointAsync(Savepoint, ct) : Task.CompletedTask).OffContext();
         try
         {
-            return await WriteAsync(db, ct).OffContext();
+            return await WriteAsync(ct).OffContext();
         }
         catch
         {
@@ -70,11 +109,11 @@ internal static class OutboxSave
         }
     }
 
-    private static async Task<int> JoinAsync(DbContext db, Transaction ambient, CancellationToken ct)
+    private async Task<int> JoinAsync(Transaction ambient, CancellationToken ct)
     {
         try
         {
-            return await WriteAsync(db, ct).OffContext();
+            return await WriteAsync(ct).OffContext();
         }
         catch (Exception e)
         {
@@ -83,29 +122,19 @@ internal static class OutboxSave
         }
     }
 
-    private static async Task<int> WriteAsync(DbContext db, CancellationToken ct)
+    private async Task<int> WriteAsync(CancellationToken ct)
     {
-        // The callers undo a failure, so EF's own savepoints would only cost round trips.
-        bool hadSavepoints = db.Database.AutoSavepointsEnabled;
-        db.Database.AutoSavepointsEnabled = false;
-        try
+        int saved = await _entities.WriteAsync(ct).OffContext();
+        if (await Task.WhenAll(noted).WaitAsync(ct).OffContext() is { Length: > 0 } rows)
         {
-            int saved = await Notes.SaveEntitiesAsync(db, ct).OffContext();
-            if (await Notes.ReadAsync(db, ct).OffContext() is { Length: > 0 } rows)
-            {
-                await NumberAsync(db, rows, ct).OffContext();
-                await db.InsertAsync(rows, ct).OffContext();
-            }
-            return saved;
+            await NumberAsync(rows, ct).OffContext();
+            await db.WithoutSavepointsAsync(() => db.InsertAsync(rows, ct)).OffContext();
         }
-        finally
-        {
-            db.Database.AutoSavepointsEnabled = hadSavepoints;
-        }
+        return saved;
     }
 
     // All saves lock their lanes in the same order, so they cannot deadlock there.
-    private static async Task NumberAsync(DbContext db, OutboxRow[] rows, CancellationToken ct)
+    private async Task NumberAsync(OutboxRow[] rows, CancellationToken ct)
     {
         ILookup<int, OutboxRow> byLane = rows.ToLookup(row => row.Lane);
         List<int> lanes = [.. byLane.Select(lane => lane.Key).Order()];

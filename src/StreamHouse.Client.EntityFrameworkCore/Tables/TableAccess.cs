@@ -3,6 +3,7 @@ using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.EntityFrameworkCore.Update;
+using StreamHouse.Client.Async;
 
 namespace StreamHouse.Client.EntityFrameworkCore.Tables;
 
@@ -13,13 +14,13 @@ internal static class TableAccess
         $"{db.GetType().Name} lacks the tables of StreamHouse. Call modelBuilder.AddStreamHouseTables() in OnModelCreating, and add a migration.");
 
     public static IQueryable<T> Rows<T>(this DbContext db)
-        where T : class => db.Set<T>().AsNoTracking();
+        where T : class => db.Set<T>().AsNoTracking().IgnoreQueryFilters();
 
     /// <summary>
     /// Inserts rows in the context's transaction. A second <c>SaveChanges</c> would write the user's entities again, because their changes stay
     /// pending until the commit.
     /// </summary>
-    public static Task InsertAsync<T>(this DbContext db, IEnumerable<T> rows, CancellationToken ct)
+    public static Task<int> InsertAsync<T>(this DbContext db, IEnumerable<T> rows, CancellationToken ct)
         where T : class
     {
         IEntityType table = db.Require<T>();
@@ -31,6 +32,21 @@ internal static class TableAccess
             changes.CreateEntry(values, table).EntityState = EntityState.Added;
         }
         return db.GetService<IDatabase>().SaveChangesAsync(changes.GetEntriesToSave(), ct);
+    }
+
+    /// <summary>Saves the round trips of EF's own savepoints. The caller must undo a failure.</summary>
+    public static async Task<int> WithoutSavepointsAsync(this DbContext db, Func<Task<int>> write)
+    {
+        bool hadSavepoints = db.Database.AutoSavepointsEnabled;
+        db.Database.AutoSavepointsEnabled = false;
+        try
+        {
+            return await write().OffContext();
+        }
+        finally
+        {
+            db.Database.AutoSavepointsEnabled = hadSavepoints;
+        }
     }
 
     /// <summary>Suspends a retrying execution strategy, which would refuse transactions and buffer all results. The caller retries instead.</summary>
