@@ -17,9 +17,6 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
     private const int ReadBytesMin = 4096;
     private const int ReadBytesMax = 1 << 20;
 
-    // A take leaves its event loop after it has passed this many offsets.
-    private const int ShortPassedMax = 1024;
-
     // A take pauses after it has passed this many offsets, so that its commit stays small.
     private const int PassedMax = 32 * 1024;
 
@@ -57,8 +54,9 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
             {
                 _at = offset;
                 DecodedBatch? known = count == int.MaxValue ? null : reader.Decoded.Find(queue, offset);
-                _isFresh &= known is not null;
-                if (known?.Bytes > QueueReader.ShortBytesMax || _passed > ShortPassedMax)
+                bool isLong = room.VisitedBytes + (known?.Bytes ?? 0) > QueueReader.ShortBytesMax;
+                _isFresh &= known is not null && !isLong;
+                if (isLong)
                 {
                     await SharedThread.LeaveAsync();
                 }
@@ -86,7 +84,7 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
         }
     }
 
-    // Only a read takes long enough to outdate the state.
+    // Only a read or a change of threads takes long enough to outdate the state.
     private void Refresh()
     {
         if (!_isFresh)
@@ -153,6 +151,7 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
             room.IsComplete = true;
             return false;
         }
+        room.VisitedBytes += batch.Length;
         isHidden |= view.RecordCount == 0;
 
         // The cursor only grows, so it can be read without the lock.

@@ -11,6 +11,9 @@ internal sealed class TakeRoom(TakeTerms terms, bool hasRecords)
 
     public int Bytes { get; set; } = terms.BytesMax;
 
+    /// <summary>The size of all batches that its takes have looked at.</summary>
+    public long VisitedBytes { get; set; }
+
     public bool HasRecords { get; set; } = hasRecords;
 
     /// <summary>Whether the response must get nothing more.</summary>
