@@ -17,6 +17,18 @@
 {{- if and (kindIs "string" .Values.apply) (regexMatch "^[^:#{\\n]+$" .Values.apply) }}
   {{- fail "apply: it takes the contents of a file, not its name. Use --set-file apply=FILE." }}
 {{- end }}
+{{- $file := .Values.apply | default dict }}
+{{- if kindIs "string" $file }}
+  {{- if not (regexReplaceAll "#.*|---|[\\s\\x{FEFF}]" $file "") }}
+    {{- fail "apply: the file is empty, so no server would start. Give it a section, such as 'topics: []'." }}
+  {{- end }}
+  {{- $file = fromYaml $file }}
+{{- end }}
+{{- range $file.schemas }}
+  {{- if and (kindIs "map" .) (hasKey . "file") }}
+    {{- fail (printf "apply: the pods do not have the file %v. Put its text under the key 'schema'." .file) }}
+  {{- end }}
+{{- end }}
 {{- range $kind, $own := pick .Values "agent" "api" "cold" }}
   {{- if gt (int $own.minReplicas) (int $own.maxReplicas) }}
     {{- fail (printf "%s.minReplicas: it is above maxReplicas." $kind) }}
