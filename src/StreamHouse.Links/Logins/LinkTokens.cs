@@ -13,6 +13,7 @@ internal sealed record BearerToken(string Text, TimeSpan Lifetime)
 internal sealed class LinkTokens(Func<Task<BearerToken>> issue, TimeProvider clock)
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
     private Task<string>? _request;
@@ -29,7 +30,7 @@ internal sealed class LinkTokens(Func<Task<BearerToken>> issue, TimeProvider clo
         _ => null,
     };
 
-    /// <summary>While the issuer fails, this returns the former token until it expires.</summary>
+    /// <summary>While the issuer fails or hangs, this returns the former token until it expires.</summary>
     public async Task<string> GetAsync(CancellationToken ct)
     {
         Task<string> request;
@@ -47,6 +48,13 @@ internal sealed class LinkTokens(Func<Task<BearerToken>> issue, TimeProvider clo
             }
 
             request = _request;
+        }
+
+        // The connection is open already, and a source does not wait long for its login.
+        await Task.WhenAny(request, Task.Delay(Patience, clock, ct));
+        if (!request.IsCompleted && FindYoungerThan(1) is { } former)
+        {
+            return former;
         }
 
         try

@@ -140,6 +140,22 @@ public sealed class TokenLoginTests
         }
     }
 
+    [Fact]
+    public async Task A_login_does_not_wait_for_a_hanging_provider_while_its_token_is_valid()
+    {
+        ManualTimeProvider clock = new();
+        Task<BearerToken> answer = Task.FromResult(new BearerToken("old", TimeSpan.FromMinutes(10)));
+        LinkTokens tokens = new(() => answer, clock);
+        await tokens.GetAsync(Ct);
+        answer = new TaskCompletionSource<BearerToken>().Task;
+        clock.Advance(TimeSpan.FromMinutes(6));
+
+        Task<string> login = tokens.GetAsync(Ct);
+        clock.Advance(TimeSpan.FromSeconds(1));
+
+        (await login.WaitAsync(Eventually.Limit, Ct)).ShouldBe("old");
+    }
+
     private static string Decode(string token) => Encoding.UTF8.GetString(Base64Url.DecodeFromChars(token));
 
     private ScriptedSource Source(Func<int, SaslAuthenticateResponse> respond)
