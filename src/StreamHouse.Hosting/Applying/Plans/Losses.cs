@@ -8,8 +8,12 @@ namespace StreamHouse.Hosting.Applying.Plans;
 /// <summary>Says which records a change can lose. Each method returns null if there are none.</summary>
 internal static class Losses
 {
-    public static async Task<string?> OfDeletionAsync(Plan plan, TopicDescription topic) =>
-        await CountAsync(plan, topic) is { } records ? $"This deletes {topic.Name}, which has {records}." : null;
+    public static async Task<string?> OfDeletionAsync(Plan plan, TopicDescription topic)
+    {
+        bool hasQueues = (await plan.ReadOtherQueuesAsync()).Any(queue => queue.Topic.Id == topic.Id);
+        return await CountAsync(plan, topic) is { } records ? $"This deletes {topic.Name}, which has {records}."
+            : hasQueues ? $"This deletes {topic.Name} with its queues." : null;
+    }
 
     public static async Task<string?> OfSettingsAsync(Plan plan, TopicDescription topic, TopicConfig after) =>
         CauseOf(topic.Config, after) is { } cause && await CountAsync(plan, topic) is { } records
@@ -19,6 +23,8 @@ internal static class Losses
 
     private static string? CauseOf(TopicConfig before, TopicConfig after) => after switch
     {
+        // A pause only delays the loss.
+        { IsCleanupPaused: true } => CauseOf(Resumed(before), Resumed(after)),
         _ when Limit(after, after.RetentionMs) < Limit(before, before.RetentionMs) => $"A retention of {Durations.Format(after.RetentionMs)}",
         _ when Limit(after, after.RetentionBytes) < Limit(before, before.RetentionBytes) => $"A limit of {Sizes.Format(after.RetentionBytes)}",
         _ when !Runs(after, CleanupPolicy.Compact) => null,
@@ -26,6 +32,8 @@ internal static class Losses
         _ when after.MinCompactionLagMs < before.MinCompactionLagMs || after.DeleteRetentionMs < before.DeleteRetentionMs => "Earlier compaction",
         _ => null,
     };
+
+    private static TopicConfig Resumed(TopicConfig config) => config.With(TopicConfig.CleanupPausedName, "false");
 
     private static bool Runs(TopicConfig config, CleanupPolicy policy) => config.CleanupPolicy.HasFlag(policy) && !config.IsCleanupPaused;
 

@@ -1,5 +1,6 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
+using StreamHouse.Contracts.Queues;
 using StreamHouse.Hosting.Applying.Reading;
 using StreamHouse.Registry.Access;
 using StreamHouse.Services.Routing;
@@ -12,6 +13,7 @@ internal sealed class Plan(IBroker broker, RegistryParts registry, Caller caller
 {
     private RegistryPreview? _schemas;
     private IReadOnlyList<MirrorStatus>? _mirrors;
+    private IReadOnlyList<QueueStatus>? _queues;
 
     public IBroker Broker => broker;
 
@@ -43,6 +45,9 @@ internal sealed class Plan(IBroker broker, RegistryParts registry, Caller caller
     /// <summary>The topics that the file's queues need.</summary>
     public HashSet<string> UsedTopics { get; } = [];
 
+    /// <summary>The queues that the file declares or prunes.</summary>
+    public HashSet<(string Topic, string Group)> PlannedQueues { get; } = [];
+
     /// <summary>Reads what other servers have just changed.</summary>
     public async Task RefreshAsync()
     {
@@ -56,6 +61,13 @@ internal sealed class Plan(IBroker broker, RegistryParts registry, Caller caller
     /// <summary>Returns all mirrors, also those that the caller may not see.</summary>
     public async Task<IReadOnlyList<MirrorStatus>> ReadMirrorsAsync() =>
         _mirrors ??= broker.Mirrors is { } mirrors ? (await mirrors.DescribeAsync(topic: null, ct)).Mirrors : [];
+
+    /// <summary>Returns the queues that are not planned, also those that the caller may not see.</summary>
+    public async Task<IEnumerable<QueueStatus>> ReadOtherQueuesAsync()
+    {
+        _queues ??= await broker.Queues.ListAsync(null, null, ct);
+        return _queues.Where(queue => !PlannedQueues.Contains((queue.Topic.Name, queue.Group)));
+    }
 
     public void Warn(Place place, string message) => Warnings.Add(new Problem(place, BrokerErrorCode.None, message));
 

@@ -23,7 +23,9 @@ internal sealed class MirrorSection()
     {
         // A source that hangs must cost one timeout, and not one for each of its mirrors.
         Dictionary<string, Problem> failedLinks = [];
-        foreach ((Entry entry, MirrorRequest wanted) in EntriesOf(plan))
+
+        // Patterns come last, because they would take the names of single mirrors.
+        foreach ((Entry entry, MirrorRequest wanted) in EntriesOf(plan).OrderBy(pair => pair.Wanted.Topic is null))
         {
             if (wanted.Topic is { } name && !plan.DeclaredTopics.Add(name))
             {
@@ -51,7 +53,7 @@ internal sealed class MirrorSection()
                 section, Verb.Delete, "pattern", pattern.Pattern!, $"link {pattern.Link}",
                 () => plan.Checked.Mirrors.DeletePatternAsync(pattern.Link, pattern.Pattern!, plan.Cancellation)));
         }
-        foreach (MirrorStatus mirror in await ListSingleAsync(plan, wanted))
+        foreach (MirrorStatus mirror in await ListSingleAsync(plan, wanted, (_, _) => true))
         {
             string name = mirror.Topic;
             bool stays = plan.DeclaredTopics.Contains(name) || plan.UsedTopics.Contains(name) || mirror.State == MirrorState.Promoting;
@@ -69,8 +71,11 @@ internal sealed class MirrorSection()
     public override async Task<JsonNode?> ExportAsync(Plan plan)
     {
         List<MirrorRequest> patterns = [.. (await ListPatternsAsync(plan)).OrderBy(NameOf, StringComparer.Ordinal)];
-        IEnumerable<MirrorRequest> singles = (await ListSingleAsync(plan, patterns)).Select(mirror => RequestOf(plan, mirror));
+        IEnumerable<MirrorRequest> singles = (await ListSingleAsync(plan, patterns, HasSameOptions)).Select(mirror => RequestOf(plan, mirror));
         return new JsonArray([.. patterns.Concat(singles).Select(mirror => Export(plan, mirror))]);
+
+        bool HasSameOptions(MirrorRequest pattern, MirrorStatus mirror) =>
+            Shown.Values(OptionsOf(plan, pattern)) == Shown.Values(OptionsOf(plan, RequestOf(plan, mirror)));
     }
 
     protected override MirrorRequest Read(Entry entry, Mistakes mistakes)
@@ -103,14 +108,16 @@ internal sealed class MirrorSection()
         return plan.Broker.Mirrors is { } mirrors ? await mirrors.ListPatternsAsync(plan.Cancellation) : [];
     }
 
-    // A promoted mirror is a topic now, and a pattern stands for its mirrors.
-    private static async Task<IEnumerable<MirrorStatus>> ListSingleAsync(Plan plan, List<MirrorRequest> requests)
+    // A promoted mirror is a topic now, and a pattern can stand for its mirrors.
+    private static async Task<IEnumerable<MirrorStatus>> ListSingleAsync(
+        Plan plan, List<MirrorRequest> requests, Func<MirrorRequest, MirrorStatus, bool> standsFor)
     {
-        List<(string Link, Func<string, bool> Matches)> patterns =
-            [.. requests.Where(request => request.Pattern is not null).Select(request => (request.Link, NamePattern.Compile(request.Pattern!)))];
+        List<(MirrorRequest Request, Func<string, bool> Matches)> patterns =
+            [.. requests.Where(request => request.Pattern is not null).Select(request => (request, NamePattern.Compile(request.Pattern!)))];
         return (await plan.ReadMirrorsAsync())
             .Where(mirror => mirror.State != MirrorState.Promoted && plan.Caller.May(RightTo.DescribeTopic, mirror.Topic))
-            .Where(mirror => mirror.Source != mirror.Topic || !patterns.Exists(p => IsSame(p.Link, mirror.Link) && p.Matches(mirror.Topic)));
+            .Where(mirror => mirror.Source != mirror.Topic
+                || !patterns.Exists(p => IsSame(p.Request.Link, mirror.Link) && p.Matches(mirror.Topic) && standsFor(p.Request, mirror)));
     }
 
     private static MirrorRequest RequestOf(Plan plan, MirrorStatus mirror) => new(mirror.Link)

@@ -29,6 +29,7 @@ internal sealed class QueueSection() : ListSection<WantedQueue>("queues", "topic
         {
             string? deadLetters = wanted.Settings.GetValueOrDefault(QueueRules.DeadLettersName)
                 ?? SettingsOf(plan, wanted.Group).GetValueOrDefault(QueueRules.DeadLettersName);
+            plan.PlannedQueues.Add((wanted.Topic, wanted.Group));
             plan.UsedTopics.UnionWith([wanted.Topic, deadLetters ?? wanted.Topic]);
             await plan.TryAsync(Place.Of(entry), place => CompareAsync(plan, place, wanted));
         }
@@ -41,6 +42,7 @@ internal sealed class QueueSection() : ListSection<WantedQueue>("queues", "topic
         {
             plan.Caller.Demand(RightTo.DeleteQueue, queue.Group);
             plan.Caller.Demand(RightTo.DeleteQueueOfTopic, queue.Topic.Name);
+            plan.PlannedQueues.Add((queue.Topic.Name, queue.Group));
             string open = Losses.Records(queue.Counts.Lag() + queue.Counts.Dead);
             plan.Changes.Add(new Change(
                 section, Verb.Delete, Kind, $"{queue.Topic.Name}/{queue.Group}", "",

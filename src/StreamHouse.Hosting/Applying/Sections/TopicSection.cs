@@ -1,7 +1,9 @@
 using System.Text.Json.Nodes;
 using StreamHouse.ApplyFiles;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Mirrors;
+using StreamHouse.Contracts.Queues;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Hosting.Applying.Plans;
 using StreamHouse.Hosting.Applying.Reading;
@@ -52,7 +54,10 @@ internal sealed class TopicSection() : ListSection<WantedTopic>("topics", "name"
     public override async Task PruneAsync(Plan plan, Place section)
     {
         IEnumerable<string> mirrors = (await plan.ReadMirrorsAsync()).Select(mirror => mirror.Topic);
-        foreach (TopicDescription topic in List(plan, except: [.. plan.DeclaredTopics, .. plan.UsedTopics, .. mirrors]))
+        List<TopicDescription> unwanted = [.. List(plan, except: [.. plan.DeclaredTopics, .. plan.UsedTopics, .. mirrors])];
+        unwanted.RemoveAll(BelongsToApplication);
+        await KeepDeadLettersAsync(plan, unwanted);
+        foreach (TopicDescription topic in unwanted)
         {
             plan.Caller.Demand(RightTo.DeleteTopic, topic.Name);
             plan.Changes.Add(new Change(section, Verb.Delete, Kind, topic.Name, "", () => plan.Checked.DeleteTopicAsync(topic, plan.Cancellation))
@@ -88,6 +93,24 @@ internal sealed class TopicSection() : ListSection<WantedTopic>("topics", "name"
         .Where(topic => !topic.Name.StartsWith("__", StringComparison.Ordinal) && !TopicName.IsInternal(topic.Name))
         .Where(topic => !except.Contains(topic.Name) && plan.Caller.May(RightTo.DescribeTopic, topic.Name))
         .OrderBy(topic => topic.Name, StringComparer.Ordinal);
+
+    // Outboxes and handlers create these topics by themselves, so a file seldom lists them. An outbox stops without its position.
+    private static bool BelongsToApplication(TopicDescription topic) => topic.Name.EndsWith(".dead-letters", StringComparison.Ordinal)
+        || (topic.Name.EndsWith(".outbox", StringComparison.Ordinal) && topic.Config.CleanupPolicy == CleanupPolicy.Compact);
+
+    private static async Task KeepDeadLettersAsync(Plan plan, List<TopicDescription> unwanted)
+    {
+        // A topic that is kept can have a queue too.
+        for (bool hasKept = true; hasKept && unwanted.Count > 0;)
+        {
+            HashSet<TopicId> leaving = [.. unwanted.Select(topic => topic.Id)];
+            IEnumerable<QueueStatus> staying = (await plan.ReadOtherQueuesAsync()).Where(queue => !leaving.Contains(queue.Topic.Id));
+            HashSet<string?> needed = [.. staying.Select(DeadLettersOf)];
+            hasKept = unwanted.RemoveAll(topic => needed.Contains(topic.Name)) > 0;
+        }
+
+        string? DeadLettersOf(QueueStatus queue) => plan.Broker.Cluster.Settings.Groups.Of(queue.Group).GetValueOrDefault(QueueRules.DeadLettersName);
+    }
 
     private static JsonObject Export(Plan plan, TopicDescription topic)
     {
