@@ -37,6 +37,8 @@ public sealed class ChartTests : FolderTest
     [InlineData("external: { host: a }", "clear text")]
     [InlineData("{ mode: cluster, tls: { secret: a } }", "tls.peerSecret")]
     [InlineData("{ mode: fleet, tls: { secret: a, peerSecret: a } }", "an authority of its own")]
+    [InlineData("node: { replicas: 5 }", "mode=cluster")]
+    [InlineData("backup: { schedule: daily }", "/backup/schedule")]
     [InlineData("cold: { enabled: true }", "only for mode=fleet")]
     [InlineData("agent: { minReplicas: 10 }", "agent.minReplicas")]
     public async Task Wrong_values_are_refused_with_their_cause(string values, string cause)

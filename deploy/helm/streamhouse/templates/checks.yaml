@@ -2,6 +2,9 @@
 {{- if not (regexMatch "^[a-z][a-z0-9-]{0,44}$" .Release.Name) }}
   {{- fail "The release's name begins the names of Services and pods. Begin it with a letter, and use no dots and at most 45 characters." }}
 {{- end }}
+{{- if and (ne (int .Values.node.replicas) 3) (ne .Values.mode "cluster") }}
+  {{- fail "node.replicas: only a cluster has nodes. Set mode=cluster." }}
+{{- end }}
 {{- if and .Values.tls.secret (ne .Values.mode "single") (not .Values.tls.peerSecret) }}
   {{- fail "tls.peerSecret: with TLS, several servers need a certificate for their calls to each other." }}
 {{- end }}
