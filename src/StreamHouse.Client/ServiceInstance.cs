@@ -14,4 +14,7 @@ public sealed record ServiceInstance(string Service, string Address)
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Service, Address);
+
+    /// <inheritdoc/>
+    public override string ToString() => string.Join(' ', [Service, Address, .. Tags.Select(tag => $"{tag.Key}={tag.Value}")]);
 }

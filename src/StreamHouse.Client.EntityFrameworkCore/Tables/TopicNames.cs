@@ -1,3 +1,5 @@
+using StreamHouse.PlainText;
+
 namespace StreamHouse.Client.EntityFrameworkCore.Tables;
 
 /// <summary>Refuses names that no topic can have, because their records would stop a lane for ever.</summary>
@@ -9,7 +11,8 @@ internal static class TopicNames
     {
         if (topic is null or "" or "." or ".." or { Length: > LengthMax } || !topic.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-'))
         {
-            throw new ArgumentException($"A topic's name has 1 to {LengthMax} letters, digits, '.', '_' and '-'.", parameter);
+            string shown = ForeignText.Printable(topic?[..Math.Min(topic.Length, LengthMax)] ?? "");
+            throw new ArgumentException($"'{shown}' is invalid. A topic's name has 1 to {LengthMax} letters, digits, '.', '_' and '-'.", parameter);
         }
     }
 }

@@ -17,7 +17,7 @@ internal sealed class Declaration
 
     /// <summary>The mistakes that the file has on any server, by line.</summary>
     public IEnumerable<Problem> Mistakes => _mistakes.Found.OrderBy(mistake => mistake.Line)
-        .Select(mistake => new Problem(new Place(null, mistake.Line), BrokerErrorCode.InvalidRequest, mistake.Message)).Distinct();
+        .Select(mistake => new Problem(new Place(null, mistake.Line), BrokerErrorCode.InvalidRequest, mistake.Message));
 
     /// <summary>Returns a file with the present state. It leaves out a section that the caller may not read, so that nothing prunes it.</summary>
     public static async Task<JsonObject> ExportAsync(Plan plan)
@@ -76,10 +76,7 @@ internal sealed class Declaration
     private void Read(MapNode root, Section[] known)
     {
         string[] keys = [.. known.Select(section => section.Key)];
-        foreach (Field unknown in root.Fields.Where(field => !keys.Contains(field.Key) && field.Key is not ['x', '-', ..]))
-        {
-            _mistakes.Try(() => throw unknown.Unknown(keys));
-        }
+        _mistakes.NoteUnknown(root.Fields.Where(field => field.Key is not ['x', '-', ..]), keys);
         foreach (Section section in known)
         {
             // A section without a value counts as missing. A file that was cut off there must not prune everything.

@@ -37,7 +37,7 @@ internal static class TokenEndpoint
             // Only the standard's codes are shown, because any other text may repeat the secret.
             string code = answer?.Error is "invalid_request" or "invalid_client" or "invalid_scope" or "unauthorized_client" or "access_denied"
                 ? $", {answer.Error}"
-                : "";
+                : answer is null ? ", not the JSON of OAuth" : "";
             throw new LinkException(
                 $"{name} gave no token (status {(int)response.StatusCode}{code}). Check the link's TokenUrl, User, password and TokenScope.");
         }

@@ -53,6 +53,10 @@ public sealed class FileMistakeTests
     }
 
     [Fact]
+    public void Each_unknown_key_of_an_entry_is_named() => MistakesOf(Topic + "    partitons: 3\n    retention.ms: 3d").ShouldBe(
+        ["3: There is no key 'partitons' here. Did you mean 'partitions'?", "4: There is no key 'retention.ms' here. Move it under 'settings'."]);
+
+    [Fact]
     public void Files_beyond_the_limits_are_refused()
     {
         IEnumerable<string> levels = Enumerable.Range(1, 40).Select(i => $"x-{i}: &a{i} [*a{i - 1}, *a{i - 1}, *a{i - 1}]\n");

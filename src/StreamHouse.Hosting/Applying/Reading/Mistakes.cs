@@ -7,7 +7,11 @@ internal sealed class Mistakes
 {
     public const int CountMax = 100;
 
+    // Aliases can repeat one mistake very often.
+    private const int FailuresMax = 10 * CountMax;
+
     private readonly List<FileMistake> _found = [];
+    private int _failures;
 
     public IReadOnlyList<FileMistake> Found => _found;
 
@@ -16,14 +20,26 @@ internal sealed class Mistakes
     {
         try
         {
-            if (_found.Count < CountMax)
+            if (_found.Count < CountMax && _failures < FailuresMax)
             {
                 read();
             }
         }
         catch (FileMistake mistake)
         {
-            _found.Add(mistake);
+            _failures++;
+            if (!_found.Exists(known => known.Line == mistake.Line && known.Message == mistake.Message))
+            {
+                _found.Add(mistake);
+            }
+        }
+    }
+
+    public void NoteUnknown(IEnumerable<Field> fields, string[] keys)
+    {
+        foreach (Field unknown in fields.Where(field => !keys.Contains(field.Key)))
+        {
+            Try(() => throw unknown.Unknown(keys));
         }
     }
 

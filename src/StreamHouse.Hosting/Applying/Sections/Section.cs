@@ -40,6 +40,7 @@ internal abstract class ListSection<T>(string key, params string[] keys) : Secti
         Dictionary<string, int> lines = [];
         foreach (Field item in section.Items())
         {
+            mistakes.Try(() => mistakes.NoteUnknown(item.Members(), keys));
             mistakes.Try(() =>
             {
                 Entry entry = new(item, keys);

@@ -22,7 +22,8 @@ internal sealed class TopicSection() : ListSection<WantedTopic>("topics", "name"
     private static readonly string[] OfServer =
         [TopicConfig.AgentGroupName, TopicConfig.SealedName, "streamhouse.sealed.by", TopicConfig.CleanupPausedName];
 
-    private static readonly string[] NeverPruned = [.. OfServer, TopicConfig.PartitionerName, TopicConfig.MergeName, TopicConfig.RegionsName];
+    private static readonly string[] NeverPruned =
+        [.. OfServer, TopicConfig.PartitionerName, TopicConfig.MergeName, TopicConfig.RegionsName, QueueRules.TakesDeadLettersName];
 
     public static Durability? ReadDurability(Entry entry) => entry["durability"]?.Choice([Durability.Local, Durability.Quorum, Durability.Object]);
 
