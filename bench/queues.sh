@@ -21,7 +21,7 @@ prepare_queues() {
   fi
   if [[ ${rows[*]} = *fleet* ]]; then
     start_stores
-    for name in agent-{1,2,3}; do start "$name" --set Mode=Distributed; done
+    for name in agent-{1,2,3}; do start "$name" --set Mode=Distributed --create-bucket; done
     ready agent-{1,2,3}
     unset DATABASE_URL STREAMHOUSE_BUCKET
   fi
