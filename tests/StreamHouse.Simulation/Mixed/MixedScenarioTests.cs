@@ -28,6 +28,9 @@ public sealed class MixedScenarioTests
         SharedRuns.ShouldHold(MixedScenario.WithoutQueues.Name, 102000871);
 
     [Fact]
+    public void Workers_repeat_what_they_finished_after_the_checkpoint_that_a_restore_falls_back_to() => SharedRuns.ShouldHold("mixed", 118200798);
+
+    [Fact]
     public void The_table_counts_the_runs_in_which_both_features_acted()
     {
         PairTable table = new();

@@ -48,8 +48,10 @@ internal sealed class TopicSteps(Stage stage)
         try
         {
             long later = (await OrderAsync(request with { IsDryRun = true })).LaterRecords;
-            await OrderAsync(request);
-            stage.Workers?.ExcuseSince(_checkpoint.Value.AskedAt);
+
+            // A folder that was put back lacks the wanted checkpoint, so the restore may use an older one.
+            CheckpointEntry used = (await OrderAsync(request)).Checkpoint;
+            stage.Workers?.ExcuseSince(Home.World.Database.CheckpointStarts.GetValueOrDefault(used.Name, _checkpoint.Value.AskedAt));
             stage.Story.Note(Feature.Restore, $"restores the topic in {Home.Name}, and hears that {later} records may be lost");
             await ContinueAsync("After the restore", missing => missing.Count <= later ? missing : []);
             await stage.FillOffsetsAsync(Home);

@@ -35,6 +35,9 @@ internal sealed class SimDatabase(SimKernel kernel, SqlMetadataStore store, Muta
     /// <summary>The store's tables, for checks.</summary>
     public ISqlExecutor Executor => store.Executor;
 
+    /// <summary>When each checkpoint began, by its name. Its own time is later, and may come from a wrong clock.</summary>
+    public Dictionary<string, TimeSpan> CheckpointStarts { get; } = [];
+
     /// <summary>Answers the reads of changes in large runs. Null lets the store answer each.</summary>
     public SharedChanges? SharedChanges { get; set; }
 

@@ -7,17 +7,25 @@ namespace StreamHouse.Simulation.World.Metadata;
 /// <content>Holds and branches.</content>
 internal sealed partial class SimMetadataStore
 {
+    private readonly Dictionary<Guid, TimeSpan> _checkpointStarts = [];
+
     public Task<RecoveryState> ReadRecoveryAsync(bool withChanges, CancellationToken ct) =>
         CallAsync(nameof(ReadRecoveryAsync), s => s.ReadRecoveryAsync(withChanges, ct), ct);
 
     public Task<long> RequestCheckpointAsync(CancellationToken ct) =>
         CallAsync(nameof(RequestCheckpointAsync), s => s.RequestCheckpointAsync(ct), ct);
 
-    public Task<long> BeginCheckpointAsync(Guid hold, CancellationToken ct) =>
-        CallAsync(nameof(BeginCheckpointAsync), s => s.BeginCheckpointAsync(hold, ct), ct);
+    public Task<long> BeginCheckpointAsync(Guid hold, CancellationToken ct)
+    {
+        _checkpointStarts[hold] = process.Kernel.Now;
+        return CallAsync(nameof(BeginCheckpointAsync), s => s.BeginCheckpointAsync(hold, ct), ct);
+    }
 
-    public Task<bool> CompleteCheckpointAsync(Guid hold, CheckpointEntry checkpoint, ChangeMarks marks, long version, CancellationToken ct) =>
-        CallAsync(nameof(CompleteCheckpointAsync), s => s.CompleteCheckpointAsync(hold, checkpoint, marks, version, ct), ct);
+    public Task<bool> CompleteCheckpointAsync(Guid hold, CheckpointEntry checkpoint, ChangeMarks marks, long version, CancellationToken ct)
+    {
+        database.CheckpointStarts[checkpoint.Name] = _checkpointStarts[hold];
+        return CallAsync(nameof(CompleteCheckpointAsync), s => s.CompleteCheckpointAsync(hold, checkpoint, marks, version, ct), ct);
+    }
 
     public Task FailCheckpointAsync(Guid hold, string reason, CancellationToken ct) =>
         CallAsync(nameof(FailCheckpointAsync), s => s.FailCheckpointAsync(hold, reason, ct), ct);
