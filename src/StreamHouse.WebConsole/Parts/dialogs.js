@@ -9,6 +9,19 @@
     target.select();
   });
 
+  // The server puts the focus into a dialog a round trip after it has shown it. By then a quick person may be typing in another field.
+  // Blazor and MudBlazor have no option for that, but all their moves of the focus end in this method.
+  const { focus } = HTMLElement.prototype;
+  let placed;
+  HTMLElement.prototype.focus = function (options) {
+    const field = document.activeElement;
+    const isChosen = field !== placed && field?.matches('input[type=text], input[type=password], textarea');
+    const isByServer = !(window.event instanceof UIEvent);
+    if (isChosen && isByServer && field.closest('.mud-dialog')?.contains(this)) return;
+    placed = this;
+    focus.call(this, options);
+  };
+
   document.addEventListener('keydown', event => {
     const dialog = event.key === 'Enter' && event.target.closest('.mud-dialog');
     if (!dialog) return;

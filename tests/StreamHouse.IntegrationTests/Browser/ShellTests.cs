@@ -37,6 +37,37 @@ public sealed class ShellTests(ConsoleFixture fixture) : BrowserTest(fixture)
     }
 
     [Fact]
+    public async Task Dialog_on_a_slow_link_leaves_the_focus_in_the_field_where_a_person_types()
+    {
+        // The server moves the focus when it hears that the dialog is shown. So the test holds back all messages from then on.
+        const string HoldMessages = """
+            () => {
+                const { send } = WebSocket.prototype, { focusFirst } = mudElementRef, held = [];
+                WebSocket.prototype.send = function (data) {
+                    if (document.querySelector('.mud-dialog')) held.push(() => send.call(this, data));
+                    else send.call(this, data);
+                };
+                window.releaseAndAwaitFocus = () => new Promise(done => {
+                    mudElementRef.focusFirst = (...values) => done(focusFirst(...values));
+                    WebSocket.prototype.send = send;
+                    held.forEach(message => message());
+                });
+            }
+            """;
+        ConsoleTab tab = await OpenAsync("/topics");
+        await tab.Page.EvaluateAsync(HoldMessages);
+        await tab.Button("Create topic").ClickAsync();
+        await tab.Field("Partitions").ClickAsync();
+        await tab.Page.Keyboard.TypeAsync("1");
+
+        await tab.Page.EvaluateAsync("releaseAndAwaitFocus()").WaitAsync(Eventually.Limit);
+        await tab.Page.Keyboard.TypeAsync("2");
+
+        (await tab.Field("Name").InputValueAsync()).ShouldBeEmpty();
+        await Expect(tab.Field("Partitions")).ToHaveValueAsync("12");
+    }
+
+    [Fact]
     public async Task Chart_shows_the_values_under_the_pointer()
     {
         ConsoleTab tab = await OpenAsync("/");
