@@ -24,6 +24,11 @@ public interface IQueueStore
 
     /// <summary>See <see cref="IQueues.DeleteAsync"/>. The deletion is counted in the cluster's setting <paramref name="resetsName"/>.</summary>
     Task DeleteQueuesAsync(string group, TopicId? topic, string resetsName, CancellationToken ct);
+
+    /// <summary>
+    /// Deletes one queue, like <see cref="DeleteQueuesAsync"/>. If it was the last, the group and the cluster's <paramref name="settings"/> go too.
+    /// </summary>
+    Task RemoveQueueAsync(string group, TopicId topic, IReadOnlyList<string> settings, string resetsName, CancellationToken ct);
 }
 
 /// <summary>The stored summary of one partition of a queue.</summary>

@@ -61,7 +61,7 @@ public sealed class GroupSettings
         change => KeyOf(group, change.Key),
         change => change.Value is { } value ? string.Join(' ', new[] { group, change.Key, value }.Select(Uri.EscapeDataString)) : null);
 
-    // A group's id may be too long for a key, and may have characters that PostgreSQL cannot store.
-    private static string KeyOf(string group, string name) =>
+    /// <summary>Names the row of a setting. A group's id may be too long for that, and may have characters that PostgreSQL cannot store.</summary>
+    internal static string KeyOf(string group, string name) =>
         $"{RowPrefix}{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(group)))} {Uri.EscapeDataString(name)}";
 }

@@ -43,6 +43,9 @@ public interface IQueues
     /// </exception>
     Task DeleteAsync(string group, TopicId? topic, CancellationToken ct);
 
+    /// <summary>Like <see cref="DeleteAsync"/>, but a group's last queue takes the group and its queue settings along, in one transaction.</summary>
+    Task RemoveAsync(string group, TopicId topic, CancellationToken ct);
+
     /// <summary>Makes the dead records from one offset through another ready again. Returns their number.</summary>
     Task<long> RedriveAsync(string group, TopicPartition partition, long first, long last, CancellationToken ct);
 }

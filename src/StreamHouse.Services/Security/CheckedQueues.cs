@@ -88,21 +88,8 @@ internal sealed class CheckedQueues(IBroker broker, Caller caller)
     public async Task RemoveAsync(string group, TopicDescription topic, CancellationToken ct)
     {
         await RequireAsync(RightTo.DeleteQueue, group, RightTo.DeleteQueueOfTopic, topic, ct);
-        await DeleteAsync(group, topic, CancellationToken.None);
-        if ((await broker.Queues.ListAsync(group, null, CancellationToken.None)).Count > 0)
-        {
-            return;
-        }
-        try
-        {
-            await broker.Queues.DeleteAsync(group, null, CancellationToken.None);
-            await broker.Cluster.ChangeGroupSettingsAsync(
-                group, GroupSetting.OfQueues.Keys.ToDictionary(name => name, string? (_) => null), CancellationToken.None);
-        }
-        catch (BrokerException e) when (e.Code is BrokerErrorCode.GroupNotEmpty or BrokerErrorCode.GroupNotFound)
-        {
-            // A member has just joined, or another deletion was faster.
-        }
+        await caller.AuditAsync(
+            caller.Describe(AuditAction.DeleteQueue, group, topic.Name), () => broker.Queues.RemoveAsync(group, topic.Id, CancellationToken.None));
     }
 
     private async Task<QueueStatus> RequireAsync(Right onGroup, string group, Right onTopic, TopicDescription topic, CancellationToken ct)

@@ -59,6 +59,18 @@ internal static class QueueAdminSql
         return true;
     }
 
+    public static bool Remove(SqlSession session, string group, TopicId topic, IReadOnlyList<string> settings, string resetsName)
+    {
+        Delete(session, group, topic, resetsName);
+        if (QueueSql.List(session, group, null).Count == 0)
+        {
+            Delete(session, group, null, resetsName);
+            SettingSql.Change(session, settings.ToDictionary(name => name, string? (_) => null));
+        }
+
+        return true;
+    }
+
     /// <summary>Makes an id that of a share group, unless it is. The caller has raised the cluster's version.</summary>
     public static void AddGroup(SqlSession session, string group)
     {

@@ -24,4 +24,8 @@ public sealed partial class SqlMetadataStore
     /// <inheritdoc/>
     public Task DeleteQueuesAsync(string group, TopicId? topic, string resetsName, CancellationToken ct) =>
         _sql.WriteAsync(s => QueueAdminSql.Delete(s, group, topic, resetsName), ct);
+
+    /// <inheritdoc/>
+    public Task RemoveQueueAsync(string group, TopicId topic, IReadOnlyList<string> settings, string resetsName, CancellationToken ct) =>
+        _sql.WriteAsync(s => QueueAdminSql.Remove(s, group, topic, settings, resetsName), ct);
 }

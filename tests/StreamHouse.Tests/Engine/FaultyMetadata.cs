@@ -27,6 +27,9 @@ internal class FaultyMetadata : DispatchProxy
     /// <summary>Called with the name of each called method. May throw.</summary>
     public Action<string>? OnCall { get; set; }
 
+    /// <summary>Runs before each call that returns a task. The call waits for it.</summary>
+    public Func<Task>? BeforeCall { get; set; }
+
     /// <summary>Runs once, before the next read of the manifest.</summary>
     public Func<Task>? BeforeList { get; set; }
 
@@ -83,6 +86,12 @@ internal class FaultyMetadata : DispatchProxy
         if (Unavailable)
         {
             throw new MetadataUnavailableException("unavailable, says the test");
+        }
+        if (targetMethod.ReturnType.IsAssignableTo(typeof(Task)) && BeforeCall?.Invoke() is { IsCompletedSuccessfully: false } pause)
+        {
+            Func<object?> call = () => targetMethod.Invoke(_inner, args);
+            return typeof(FaultyMetadata).GetMethod(nameof(CallAfterAsync), BindingFlags.NonPublic | BindingFlags.Static)!
+                .MakeGenericMethod(targetMethod.ReturnType.GenericTypeArguments.FirstOrDefault(typeof(bool))).Invoke(null, [pause, call]);
         }
         if (targetMethod.Name == HangsIn)
         {
@@ -178,6 +187,14 @@ internal class FaultyMetadata : DispatchProxy
         ClusterChanges changes = await _inner.ReadChangesAsync(since, ct);
         await read();
         return changes;
+    }
+
+    private static async Task<T?> CallAfterAsync<T>(Task pause, Func<object?> call)
+    {
+        await pause;
+        var answer = (Task)call()!;
+        await answer;
+        return answer is Task<T> result ? await result : default;
     }
 
     private static async Task<T> LoseAsync<T>(Task<T> act)

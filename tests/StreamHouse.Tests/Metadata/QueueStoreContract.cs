@@ -47,6 +47,22 @@ public abstract class QueueStoreContract : MetadataStoreContract
     }
 
     [Fact]
+    public async Task Only_the_last_queue_takes_its_group_and_settings_along()
+    {
+        TopicId first = await CreateAsync();
+        TopicId second = (await CreateTopicAsync("second")).Id;
+        await Store.StartQueueAsync(new("g", second, [0], [], 1, Resets), Ct);
+        await Store.ChangeSettingsAsync(new Dictionary<string, string?> { ["own"] = "1", ["other"] = "1" }, Ct);
+
+        await Store.RemoveQueueAsync("g", first, ["own"], Resets, Ct);
+        (await Store.ReadSettingsAsync(Ct)).Keys.ShouldContain("own");
+        await Store.RemoveQueueAsync("g", second, ["own"], Resets, Ct);
+
+        (await Store.ReadSettingsAsync(Ct)).Keys.Intersect(["own", "other"]).ShouldBe(["other"]);
+        (await Store.FindGroupAsync("g", Ct)).ShouldBeNull();
+    }
+
+    [Fact]
     public async Task Reset_fences_the_leader_and_is_counted()
     {
         TopicId topic = await CreateAsync();

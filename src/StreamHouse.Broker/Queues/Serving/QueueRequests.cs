@@ -64,6 +64,13 @@ internal sealed class QueueRequests(QueueServices services, QueueRoutes routes, 
         return true;
     });
 
+    public Task RemoveAsync(string group, TopicId topic, CancellationToken ct) => StorageFaults.TranslateAsync(async () =>
+    {
+        await services.Store.RemoveQueueAsync(StoredIdOf(group), topic, RowsOf(group, GroupSetting.OfQueues.Keys), ResetsName, ct);
+        await FollowAsync();
+        return true;
+    });
+
     public async Task<IReadOnlyDictionary<int, long>> FindStartsAsync(string group, TopicId topic, long start, CancellationToken ct)
     {
         Dictionary<int, long> offsets = [];
@@ -94,6 +101,9 @@ internal sealed class QueueRequests(QueueServices services, QueueRoutes routes, 
         GroupName.ThrowIfInvalid(group);
         return services.StoredIdOf(group);
     }
+
+    private string[] RowsOf(string group, IEnumerable<string> settings) =>
+        [.. settings.Select(name => scope.Qualify(GroupSettings.KeyOf(group, name)))];
 
     private async Task<bool> StartAsync(string group, TopicId topic, IReadOnlyDictionary<int, long> given, CancellationToken ct)
     {

@@ -19,4 +19,7 @@ internal sealed partial class SimMetadataStore
 
     public Task DeleteQueuesAsync(string group, TopicId? topic, string resetsName, CancellationToken ct) =>
         CallAsync(nameof(DeleteQueuesAsync), s => s.DeleteQueuesAsync(group, topic, resetsName, ct), ct);
+
+    public Task RemoveQueueAsync(string group, TopicId topic, IReadOnlyList<string> settings, string resetsName, CancellationToken ct) =>
+        CallAsync(nameof(RemoveQueueAsync), s => s.RemoveQueueAsync(group, topic, settings, resetsName, ct), ct);
 }
