@@ -67,4 +67,12 @@ public sealed record QueueLoad(QueueRow Row, IReadOnlyList<StoredPage> Pages, lo
 /// <param name="NewVersion">A random version for new rows.</param>
 /// <param name="ResetsName">The cluster's setting that counts resets.</param>
 public sealed record QueueStarts(
-    string Group, TopicId Topic, IReadOnlyList<long> Offsets, IReadOnlyList<int> Reset, long NewVersion, string ResetsName);
+    string Group, TopicId Topic, IReadOnlyList<long> Offsets, IReadOnlyList<int> Reset, long NewVersion, string ResetsName)
+{
+    /// <summary>The cluster's settings that must exist. Otherwise the store refuses with <see cref="SettingsGone"/>.</summary>
+    public IReadOnlyList<string> NeededSettings { get; init; } = [];
+
+    /// <summary>The failure of a creation whose settings were removed meanwhile.</summary>
+    public static BrokerException SettingsGone() =>
+        new(BrokerErrorCode.Overloaded, "Settings of the group have just been deleted, so the queue was not created. Retry.");
+}

@@ -24,6 +24,10 @@ public interface IQueues
     /// </exception>
     Task<bool> CreateAsync(string group, TopicId topic, CancellationToken ct);
 
+    /// <summary>Like <see cref="CreateAsync"/>, but the group must still have values for these settings. A deletion may have removed them.</summary>
+    /// <exception cref="BrokerException"><see cref="BrokerErrorCode.Overloaded"/> if one is missing.</exception>
+    Task<bool> CreateWithAsync(string group, TopicId topic, IReadOnlyList<string> settings, CancellationToken ct);
+
     /// <summary>Describes queues, ordered by group and topic. Null matches all.</summary>
     Task<IReadOnlyList<QueueStatus>> ListAsync(string? group, TopicId? topic, CancellationToken ct);
 

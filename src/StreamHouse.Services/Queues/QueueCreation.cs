@@ -28,9 +28,12 @@ internal sealed class QueueCreation(IBroker broker, Caller caller, string group,
         caller.Demand(RightTo.UseQueue, group);
         caller.Demand(RightTo.UseQueueOfTopic, topic.Name);
         (Dictionary<string, string> wanted, Dictionary<string, string> fillers) = (Normalize(settings), Normalize(defaults));
-        IReadOnlyList<QueueStatus> queues = await broker.Queues.ListAsync(group, null, ct);
+
+        // The settings are read before the queues. Otherwise a deletion between the reads would look like a group with Kafka's defaults.
+        GroupName.ThrowIfInvalid(group);
         await broker.Cluster.ReadAsync(isFresh: true);
         IReadOnlyDictionary<string, string> present = _settings.ValuesOf(group);
+        IReadOnlyList<QueueStatus> queues = await broker.Queues.ListAsync(group, null, ct);
         (bool exists, bool mayAlter) = (queues.Any(queue => queue.Topic.Id == topic.Id), caller.May(RightTo.AlterGroupSettings, group));
         foreach ((string name, string value) in fillers.Where(s => (mayAlter || !exists) && !present.ContainsKey(s.Key)))
         {
@@ -74,11 +77,12 @@ internal sealed class QueueCreation(IBroker broker, Caller caller, string group,
     // The settings come first, because they say where the queue begins.
     private async Task<bool> CreateAsync(TopicConfigChange[] changes, Dictionary<string, string?> initial, IReadOnlyDictionary<string, string> before)
     {
+        string[] needed = [.. before.Keys.Where(GroupSetting.OfQueues.ContainsKey).Union(initial.Keys).Union(changes.Select(c => c.Name))];
         await ChangeAsync(changes);
         try
         {
             await StoreAsync(initial);
-            return await broker.Queues.CreateAsync(group, topic.Id, CancellationToken.None);
+            return await broker.Queues.CreateWithAsync(group, topic.Id, needed, CancellationToken.None);
         }
         catch (BrokerException e) when (!e.Code.IsRetriable())
         {

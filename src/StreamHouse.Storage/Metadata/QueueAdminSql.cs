@@ -17,6 +17,11 @@ internal static class QueueAdminSql
         ClusterVersion.Raise(session);
         TopicSql.Require(session, topic);
         AddGroup(session, group);
+        if (starts.NeededSettings.Any(name => session.Scalar("SELECT 1 FROM cluster_settings WHERE name = @name", ("@name", name)) is null))
+        {
+            throw QueueStarts.SettingsGone();
+        }
+
         if (starts.Reset.Count > 0)
         {
             RequireEmpty(session, group);

@@ -1,5 +1,6 @@
 using System.Net;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Queues;
@@ -31,6 +32,14 @@ public sealed class QueueAdminRaceTests
     public void Deletion_of_the_last_queue_spares_one_that_is_created_meanwhile() => AtEachStep(async step =>
     {
         await step.RaceAsync(step.DeleteAsync, () => step.CreateAsync("second"));
+
+        await step.ExpectSecondAsync();
+    });
+
+    [Fact]
+    public void Creation_keeps_its_settings_while_the_last_queue_is_deleted() => AtEachStep(async step =>
+    {
+        await step.RaceAsync(() => step.CreateAsync("second"), step.DeleteAsync);
 
         await step.ExpectSecondAsync();
     });
@@ -70,7 +79,16 @@ public sealed class QueueAdminRaceTests
 
         public async Task CreateAsync(string topic)
         {
-            await new QueueCreation(engine.Broker, caller, Group, Find(topic)).RunAsync([new(QueueRules.OrderName, "key")], [], Ct);
+            QueueCreation creation = new(engine.Broker, caller, Group, Find(topic));
+            KeyValuePair<string, string>[] ordered = [new(QueueRules.OrderName, "key")];
+            try
+            {
+                await creation.RunAsync(ordered, [], Ct);
+            }
+            catch (BrokerException e) when (e.Code.IsRetriable())
+            {
+                await creation.RunAsync(ordered, [], Ct);
+            }
         }
 
         public Task<IReadOnlyList<QueueStatus>> ListAsync() => Queues.ListAsync(Group, null, Ct);

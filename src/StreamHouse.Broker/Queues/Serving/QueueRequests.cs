@@ -50,12 +50,15 @@ internal sealed class QueueRequests(QueueServices services, QueueRoutes routes, 
         return (await routes.AskLeaderAsync(new QueueCall(group, [partition]) { Redrive = offsets }, ct)).Redriven;
     }
 
-    public Task<bool> CreateAsync(string group, TopicId topic, CancellationToken ct) => StorageFaults.TranslateAsync(async () =>
-        (await services.Store.ListQueuesAsync(StoredIdOf(group), topic, ct)).Count == 0
-        && await StartAsync(group, topic, new Dictionary<int, long>(), ct));
+    public Task<bool> CreateAsync(string group, TopicId topic, CancellationToken ct) => CreateWithAsync(group, topic, [], ct);
+
+    public Task<bool> CreateWithAsync(string group, TopicId topic, IReadOnlyList<string> settings, CancellationToken ct) =>
+        StorageFaults.TranslateAsync(async () =>
+            (await services.Store.ListQueuesAsync(StoredIdOf(group), topic, ct)).Count == 0
+            && await StartAsync(group, topic, new Dictionary<int, long>(), settings, ct));
 
     public Task ResetAsync(string group, TopicId topic, IReadOnlyDictionary<int, long> offsets, CancellationToken ct) =>
-        StorageFaults.TranslateAsync(() => StartAsync(group, topic, offsets, ct));
+        StorageFaults.TranslateAsync(() => StartAsync(group, topic, offsets, [], ct));
 
     public Task DeleteAsync(string group, TopicId? topic, CancellationToken ct) => StorageFaults.TranslateAsync(async () =>
     {
@@ -105,13 +108,19 @@ internal sealed class QueueRequests(QueueServices services, QueueRoutes routes, 
     private string[] RowsOf(string group, IEnumerable<string> settings) =>
         [.. settings.Select(name => scope.Qualify(GroupSettings.KeyOf(group, name)))];
 
-    private async Task<bool> StartAsync(string group, TopicId topic, IReadOnlyDictionary<int, long> given, CancellationToken ct)
+    private async Task<bool> StartAsync(
+        string group, TopicId topic, IReadOnlyDictionary<int, long> given, IReadOnlyList<string> settings, CancellationToken ct)
     {
         string stored = StoredIdOf(group);
 
         // Another server may just have stored where the group starts.
         await FollowAsync();
         QueueRules rules = services.RulesOf(group);
+        if (!settings.All(rules.Values.ContainsKey))
+        {
+            throw QueueStarts.SettingsGone();
+        }
+
         IReadOnlyList<PartitionStatus> logs = await partitions.ReadAsync(topic, ct);
         if (given.Keys.Any(partition => partition < 0 || partition >= logs.Count))
         {
@@ -125,7 +134,10 @@ internal sealed class QueueRequests(QueueServices services, QueueRoutes routes, 
                 ? Math.Max(offset, logs[i].LogStartOffset)
                 : await FindStartAsync(rules, logs[i], start, ct);
         }
-        QueueStarts starts = new(stored, topic, offsets, [.. given.Keys.Order()], services.NewVersion(), ResetsName);
+        QueueStarts starts = new(stored, topic, offsets, [.. given.Keys.Order()], services.NewVersion(), ResetsName)
+        {
+            NeededSettings = RowsOf(group, settings),
+        };
         bool isNew = await services.Store.StartQueueAsync(starts, ct);
         await FollowAsync();
         return isNew;
