@@ -69,6 +69,9 @@ public sealed record QueueLoad(QueueRow Row, IReadOnlyList<StoredPage> Pages, lo
 public sealed record QueueStarts(
     string Group, TopicId Topic, IReadOnlyList<long> Offsets, IReadOnlyList<int> Reset, long NewVersion, string ResetsName)
 {
+    /// <summary>Whether a missing queue is created. Otherwise the store refuses with <see cref="BrokerErrorCode.UnknownQueue"/>.</summary>
+    public bool MayCreate { get; init; } = true;
+
     /// <summary>The cluster's settings that must exist. Otherwise the store refuses with <see cref="SettingsGone"/>.</summary>
     public IReadOnlyList<string> NeededSettings { get; init; } = [];
 

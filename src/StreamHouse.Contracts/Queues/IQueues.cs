@@ -41,6 +41,9 @@ public interface IQueues
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.GroupNotEmpty"/>, or an error of <see cref="CreateAsync"/>.</exception>
     Task ResetAsync(string group, TopicId topic, IReadOnlyDictionary<int, long> offsets, CancellationToken ct);
 
+    /// <summary>Like <see cref="ResetAsync"/>, but a missing queue is refused with <see cref="BrokerErrorCode.UnknownQueue"/>.</summary>
+    Task ResetExistingAsync(string group, TopicId topic, IReadOnlyDictionary<int, long> offsets, CancellationToken ct);
+
     /// <summary>Deletes a group's queue of one topic. Without a topic, it deletes the group with all its queues. The settings stay.</summary>
     /// <exception cref="BrokerException">
     /// <see cref="BrokerErrorCode.GroupNotEmpty"/>, <see cref="BrokerErrorCode.GroupNotFound"/> or <see cref="BrokerErrorCode.UnknownQueue"/>.

@@ -37,8 +37,9 @@ internal sealed class AlterShareGroupOffsetsHandler(IBroker broker) : IKafkaHand
         {
             offsets[partition.PartitionIndex] = partition.StartOffset;
         }
+        CheckedQueues queues = new(broker, call.Caller);
         PartFailure failure = offsets.Count == 0 ? default
-            : await PartFailure.OfAsync(() => new CheckedQueues(broker, call.Caller).ResetAsync(group, topic!, offsets, call.Client.Closed));
+            : await PartFailure.OfAsync(() => queues.ResetAsync(group, topic!, offsets, mayCreate: true, call.Client.Closed));
         return new Response.Topic
         {
             TopicName = asked.TopicName,

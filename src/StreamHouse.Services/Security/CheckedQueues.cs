@@ -17,13 +17,17 @@ internal sealed class CheckedQueues(IBroker broker, Caller caller)
             .Where(queue => caller.May(RightTo.DescribeQueue, queue.Group) && caller.May(RightTo.DescribeQueueOfTopic, queue.Topic.Name)),
     ];
 
-    public Task ResetAsync(string group, TopicDescription topic, IReadOnlyDictionary<int, long> offsets, CancellationToken ct)
+    /// <summary>Kafka's request also creates a missing queue. The other protocols never do.</summary>
+    public Task ResetAsync(string group, TopicDescription topic, IReadOnlyDictionary<int, long> offsets, bool mayCreate, CancellationToken ct)
     {
         caller.Demand(RightTo.UseQueue, group);
         caller.Demand(RightTo.UseQueueOfTopic, topic.Name);
         string details = $"{topic.Name}: {string.Join(", ", offsets.Select(offset => $"{offset.Key}={offset.Value}"))}";
         return caller.AuditAsync(
-            caller.Describe(AuditAction.ResetQueue, group, details), () => broker.Queues.ResetAsync(group, topic.Id, offsets, ct));
+            caller.Describe(AuditAction.ResetQueue, group, details),
+            () => mayCreate
+                ? broker.Queues.ResetAsync(group, topic.Id, offsets, ct)
+                : broker.Queues.ResetExistingAsync(group, topic.Id, offsets, ct));
     }
 
     public Task DeleteAsync(string group, TopicDescription topic, CancellationToken ct)
@@ -50,7 +54,7 @@ internal sealed class CheckedQueues(IBroker broker, Caller caller)
     {
         IReadOnlyList<QueuePartitionStatus> chosen = await ChooseAsync(group, topic, partition, namesOffsets: false, ct);
         IReadOnlyDictionary<int, long> starts = await broker.Queues.FindStartsAsync(group, topic.Id, start, ct);
-        await ResetAsync(group, topic, chosen.ToDictionary(p => p.Partition, p => starts[p.Partition]), ct);
+        await ResetAsync(group, topic, chosen.ToDictionary(p => p.Partition, p => starts[p.Partition]), mayCreate: false, ct);
     }
 
     /// <summary>Resets one partition of an existing queue to an offset.</summary>
@@ -61,7 +65,7 @@ internal sealed class CheckedQueues(IBroker broker, Caller caller)
         {
             throw new BrokerException(BrokerErrorCode.InvalidRequest, $"The offset is {offset}. It must be from 0 to {chosen.EndOffset}.");
         }
-        await ResetAsync(group, topic, new Dictionary<int, long> { [chosen.Partition] = offset }, ct);
+        await ResetAsync(group, topic, new Dictionary<int, long> { [chosen.Partition] = offset }, mayCreate: false, ct);
     }
 
     /// <summary>Makes dead records ready again, and returns their number. Null matches all partitions or offsets.</summary>

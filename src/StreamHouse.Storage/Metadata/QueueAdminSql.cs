@@ -16,6 +16,12 @@ internal static class QueueAdminSql
         (string group, TopicId topic) = (starts.Group, starts.Topic);
         ClusterVersion.Raise(session);
         TopicSql.Require(session, topic);
+        bool isNew = QueueSql.List(session, group, topic).Count == 0;
+        if (isNew && !starts.MayCreate)
+        {
+            throw QueueSql.Unknown();
+        }
+
         AddGroup(session, group);
         if (starts.NeededSettings.Any(name => session.Scalar("SELECT 1 FROM cluster_settings WHERE name = @name", ("@name", name)) is null))
         {
@@ -26,7 +32,6 @@ internal static class QueueAdminSql
         {
             RequireEmpty(session, group);
         }
-        bool isNew = QueueSql.List(session, group, topic).Count == 0;
         if (isNew)
         {
             QueueSql.Add(session, group, topic, [.. starts.Offsets.Index()], starts.NewVersion);

@@ -44,6 +44,14 @@ public sealed class QueueAdminRaceTests
         await step.ExpectSecondAsync();
     });
 
+    [Fact]
+    public void Reset_does_not_recreate_a_queue_that_is_deleted_meanwhile() => AtEachStep(async step =>
+    {
+        await step.RaceAsync(step.TryResetAsync, step.DeleteAsync);
+
+        (await step.ListAsync()).ShouldBeEmpty(step.Group);
+    });
+
     // Each step has a new group, with an ordered queue of the topic "first".
     private static void AtEachStep(Func<Step, Task> test) => OneThread.Simulate(async () =>
     {
@@ -88,6 +96,18 @@ public sealed class QueueAdminRaceTests
             catch (BrokerException e) when (e.Code.IsRetriable())
             {
                 await creation.RunAsync(ordered, [], Ct);
+            }
+        }
+
+        public async Task TryResetAsync()
+        {
+            try
+            {
+                await Queues.ResetToTimeAsync(Group, Find("first"), null, QueueStart.Earliest, Ct);
+            }
+            catch (BrokerException e)
+            {
+                e.Code.ShouldBe(BrokerErrorCode.UnknownQueue);
             }
         }
 

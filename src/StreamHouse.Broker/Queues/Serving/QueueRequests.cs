@@ -55,10 +55,13 @@ internal sealed class QueueRequests(QueueServices services, QueueRoutes routes, 
     public Task<bool> CreateWithAsync(string group, TopicId topic, IReadOnlyList<string> settings, CancellationToken ct) =>
         StorageFaults.TranslateAsync(async () =>
             (await services.Store.ListQueuesAsync(StoredIdOf(group), topic, ct)).Count == 0
-            && await StartAsync(group, topic, new Dictionary<int, long>(), settings, ct));
+            && await StartAsync(group, topic, new Dictionary<int, long>(), settings, mayCreate: true, ct));
 
     public Task ResetAsync(string group, TopicId topic, IReadOnlyDictionary<int, long> offsets, CancellationToken ct) =>
-        StorageFaults.TranslateAsync(() => StartAsync(group, topic, offsets, [], ct));
+        StorageFaults.TranslateAsync(() => StartAsync(group, topic, offsets, [], mayCreate: true, ct));
+
+    public Task ResetExistingAsync(string group, TopicId topic, IReadOnlyDictionary<int, long> offsets, CancellationToken ct) =>
+        StorageFaults.TranslateAsync(() => StartAsync(group, topic, offsets, [], mayCreate: false, ct));
 
     public Task DeleteAsync(string group, TopicId? topic, CancellationToken ct) => StorageFaults.TranslateAsync(async () =>
     {
@@ -109,7 +112,7 @@ internal sealed class QueueRequests(QueueServices services, QueueRoutes routes, 
         [.. settings.Select(name => scope.Qualify(GroupSettings.KeyOf(group, name)))];
 
     private async Task<bool> StartAsync(
-        string group, TopicId topic, IReadOnlyDictionary<int, long> given, IReadOnlyList<string> settings, CancellationToken ct)
+        string group, TopicId topic, IReadOnlyDictionary<int, long> given, IReadOnlyList<string> settings, bool mayCreate, CancellationToken ct)
     {
         string stored = StoredIdOf(group);
 
@@ -136,6 +139,7 @@ internal sealed class QueueRequests(QueueServices services, QueueRoutes routes, 
         }
         QueueStarts starts = new(stored, topic, offsets, [.. given.Keys.Order()], services.NewVersion(), ResetsName)
         {
+            MayCreate = mayCreate,
             NeededSettings = RowsOf(group, settings),
         };
         bool isNew = await services.Store.StartQueueAsync(starts, ct);
