@@ -6,7 +6,7 @@ namespace StreamHouse.FrontEnds.Http.Queues;
 /// <summary>A queue to create or change.</summary>
 internal sealed record NewQueue
 {
-    /// <summary>Settings by name. They apply to all queues of the group.</summary>
+    /// <summary>Settings by name. They apply to all queues of the group. Null resets one.</summary>
     public IReadOnlyDictionary<string, JsonElement>? Settings { get; init; }
 }
 

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Queues;
@@ -50,8 +51,14 @@ internal static class QueueEndpoints
     private static async Task<IResult> CreateAsync(string topic, string group, HttpContext context, IBroker broker)
     {
         NewQueue body = await JsonBody.ReadOptionalAsync(context, ApiJson.Context.NewQueue);
-        bool isNew = await new QueueCreation(broker, context.Caller(), group, broker.RequireTopic(topic)).RunAsync(
-            body.Settings?.Select(s => KeyValuePair.Create(s.Key, TopicEndpoints.SettingText(s.Key, s.Value))) ?? [], [], context.RequestAborted);
+        KeyValuePair<string, JsonElement>[] given = body.Settings?.ToArray() ?? [];
+        QueueCreation creation = new(broker, context.Caller(), group, broker.RequireTopic(topic))
+        {
+            Resets = [.. given.Where(static s => s.Value.ValueKind == JsonValueKind.Null).Select(static s => s.Key)],
+        };
+        bool isNew = await creation.RunAsync(
+            given.ExceptBy(creation.Resets, s => s.Key).Select(s => KeyValuePair.Create(s.Key, TopicEndpoints.SettingText(s.Key, s.Value))), [],
+            context.RequestAborted);
         context.Response.StatusCode = isNew ? StatusCodes.Status201Created : StatusCodes.Status200OK;
         return await DescribeAsync(topic, group, context, broker);
     }

@@ -18,6 +18,9 @@ internal sealed class QueueCreation(IBroker broker, Caller caller, string group,
 
     private readonly CheckedGroupSettings _settings = new(broker);
 
+    /// <summary>The settings that return to their values in a new group.</summary>
+    public IReadOnlyList<string> Resets { get; init; } = [];
+
     /// <summary>Returns false if the queue exists. The settings apply in both cases.</summary>
     /// <param name="settings">They replace the group's values.</param>
     /// <param name="defaults">They fill the group's gaps. A caller that may not change settings uses an existing queue without them.</param>
@@ -28,6 +31,17 @@ internal sealed class QueueCreation(IBroker broker, Caller caller, string group,
         caller.Demand(RightTo.UseQueue, group);
         caller.Demand(RightTo.UseQueueOfTopic, topic.Name);
         (Dictionary<string, string> wanted, Dictionary<string, string> fillers) = (Normalize(settings), Normalize(defaults));
+        foreach (string name in Resets)
+        {
+            if (OfNewGroups.TryGetValue(name, out string? value))
+            {
+                wanted[name] = value;
+            }
+            else if (!GroupSetting.OfQueues.ContainsKey(name))
+            {
+                throw Unknown(name);
+            }
+        }
 
         // The settings are read before the queues. Otherwise a deletion between the reads would look like a group with Kafka's defaults.
         GroupName.ThrowIfInvalid(group);
@@ -43,7 +57,10 @@ internal sealed class QueueCreation(IBroker broker, Caller caller, string group,
             .Where(s => queues.Count == 0 && !present.ContainsKey(s.Key) && wanted.GetValueOrDefault(s.Key, s.Value) == s.Value)
             .ToDictionary(s => s.Key, string? (s) => s.Value);
         TopicConfigChange[] changes =
-            [.. wanted.Where(s => s.Value != ValueOf(s.Key)).Select(s => new TopicConfigChange(s.Key, TopicConfigOperation.Set, s.Value))];
+        [
+            .. wanted.Where(s => s.Value != ValueOf(s.Key)).Select(s => new TopicConfigChange(s.Key, TopicConfigOperation.Set, s.Value)),
+            .. Resets.Except(wanted.Keys).Where(present.ContainsKey).Select(name => new TopicConfigChange(name, TopicConfigOperation.Reset)),
+        ];
         if (exists)
         {
             await ChangeAsync(changes);
@@ -77,7 +94,11 @@ internal sealed class QueueCreation(IBroker broker, Caller caller, string group,
     // The settings come first, because they say where the queue begins.
     private async Task<bool> CreateAsync(TopicConfigChange[] changes, Dictionary<string, string?> initial, IReadOnlyDictionary<string, string> before)
     {
-        string[] needed = [.. before.Keys.Where(GroupSetting.OfQueues.ContainsKey).Union(initial.Keys).Union(changes.Select(c => c.Name))];
+        string[] needed =
+        [
+            .. before.Keys.Where(GroupSetting.OfQueues.ContainsKey).Except(Resets).Union(initial.Keys)
+                .Union(changes.Where(c => c.Operation == TopicConfigOperation.Set).Select(c => c.Name)),
+        ];
         await ChangeAsync(changes);
         try
         {

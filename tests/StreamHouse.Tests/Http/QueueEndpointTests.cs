@@ -94,6 +94,21 @@ public sealed class QueueEndpointTests : HandlerRig
     }
 
     [Fact]
+    public async Task Null_resets_a_setting_to_the_default_of_a_new_queue()
+    {
+        await CallAsync("""PUT q {"settings":{"streamhouse.order":"key","share.isolation.level":"read_uncommitted"}}""", 201);
+
+        JsonNode settings = (await CallAsync("""PUT q {"settings":{"streamhouse.order":null,"share.isolation.level":null}}"""))["settings"]!;
+
+        $"{settings["streamhouse.order"]} {settings["share.isolation.level"]}".ShouldBe("none read_committed");
+        Server.Broker!.Cluster.Settings.Groups.Of("q").Keys.ShouldNotContain("streamhouse.order");
+        await Server.CreateTopicAsync("second", 1, Ct);
+        await CallAsync("""PUT q {"settings":{"streamhouse.order":"key"}}""");
+        await CallAsync("""PUT /v1/topics/second/queues/q {"settings":{"streamhouse.order":null,"streamhouse.delay.max.ms":null}}""", 201);
+        (await CallAsync("""PUT q {"settings":{"streamhouse.ordre":null}}""", 400))["detail"]!.ToString().ShouldContain("Did you mean");
+    }
+
+    [Fact]
     public async Task Compressed_records_beyond_a_response_return_at_once()
     {
         await using Producer packing = Client.CreateProducer(new ProducerOptions { Compression = CompressionCodec.Zstd });
