@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Cluster;
@@ -11,7 +12,7 @@ namespace StreamHouse.Broker.Cluster;
 internal sealed record AgentGroupScope(string Name)
 {
     /// <summary>The prefix of the group's cluster settings in the metadata.</summary>
-    private string Prefix => Name.Length == 0 ? "" : $"{Name}/";
+    private string Prefix => ClusterSettings.PrefixOf(Name);
 
     /// <summary>Removes the processes, topics, leases and settings of other groups from changes.</summary>
     /// <param name="changes">The changes of the whole cluster.</param>

@@ -70,6 +70,9 @@ public sealed class ClusterSettings
         return sent is null || received < sent ? received : sent;
     }
 
+    /// <summary>The prefix of an agent group's settings in the metadata. The default group has none.</summary>
+    internal static string PrefixOf(string agentGroup) => agentGroup.Length == 0 ? "" : $"{agentGroup}/";
+
     /// <summary>Reads stored settings. Ignores those of newer versions.</summary>
     public static ClusterSettings Read(IReadOnlyDictionary<string, string> stored)
     {

@@ -1,5 +1,4 @@
 using StreamHouse.Broker.Metadata;
-using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Recovery;
 using StreamHouse.PlainText;
 
@@ -49,12 +48,8 @@ internal static class HoldSql
     }
 
     /// <summary>Names a server that ignores holds and cannot read branches. A stopped node of a cluster counts, because it can return.</summary>
-    public static string? FindOlderServer(SqlSession session) => session.Query(
-        $"""
-        SELECT agent_id FROM sessions WHERE knows_checkpoints = 0
-        UNION ALL SELECT name FROM raft_nodes WHERE schema_version < {Migrations.WithCheckpoints} AND state <> {(int)NodeState.Left}
-        """,
-        static row => row.Text(0)).FirstOrDefault();
+    public static string? FindOlderServer(SqlSession session) =>
+        SessionSql.FindOlderServer(session, "knows_checkpoints = 0", Migrations.WithCheckpoints);
 
     // The new version wakes the writer.
     public static long Request(SqlSession session)

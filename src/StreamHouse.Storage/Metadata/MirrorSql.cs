@@ -255,12 +255,7 @@ internal static class MirrorSql
     /// <summary>Refuses a change while a server would accept any append. A stopped node of a cluster counts, because it can return.</summary>
     public static void RequireKnown(SqlSession session)
     {
-        if (session.Query(
-            $"""
-            SELECT agent_id FROM sessions WHERE knows_regions = 0
-            UNION ALL SELECT name FROM raft_nodes WHERE schema_version < {Migrations.WithRegions} AND state <> {(int)NodeState.Left}
-            """,
-            static row => row.Text(0)) is [string older, ..])
+        if (SessionSql.FindOlderServer(session, "knows_regions = 0", Migrations.WithRegions) is { } older)
         {
             throw new BrokerException(
                 BrokerErrorCode.InvalidConfig, $"Server '{older}' has a version without mirrors, seals and active-active topics. Upgrade it.");

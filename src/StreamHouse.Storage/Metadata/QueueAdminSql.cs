@@ -150,12 +150,8 @@ internal static class QueueAdminSql
     }
 
     /// <summary>Names a server that has no queues. A stopped node of a Raft cluster counts.</summary>
-    public static string? FindOlderServer(SqlSession session) => session.Query(
-        $"""
-        SELECT agent_id FROM sessions WHERE knows_queues = 0 AND alone = 0
-        UNION ALL SELECT name FROM raft_nodes WHERE schema_version < {Migrations.WithQueues} AND state <> {(int)NodeState.Left}
-        """,
-        static row => row.Text(0)).FirstOrDefault();
+    public static string? FindOlderServer(SqlSession session) =>
+        SessionSql.FindOlderServer(session, "knows_queues = 0 AND alone = 0", Migrations.WithQueues);
 
     // All versions rise, because the child of a split must wait for a reset parent again.
     private static void Reset(SqlSession session, QueueStarts starts)

@@ -97,6 +97,6 @@ internal static class QueueCopySql
     {
         ClusterVersion.Raise(session);
         string agentGroup = TopicSql.FindConfig(session, topic)?.AgentGroup ?? "";
-        QueueAdminSql.CountResets(session, (agentGroup.Length == 0 ? "" : $"{agentGroup}/") + ClusterSettings.QueueResetsName, 1);
+        QueueAdminSql.CountResets(session, ClusterSettings.PrefixOf(agentGroup) + ClusterSettings.QueueResetsName, 1);
     }
 }

@@ -194,6 +194,17 @@ internal static class SessionSql
             ("@impaired", impaired ? 1 : 0), ("@agent", agentId)) > 0;
     }
 
+    /// <summary>Names a server that lacks a feature. A stopped node of a Raft cluster counts, because it can return.</summary>
+    /// <param name="session">The transaction.</param>
+    /// <param name="lacksFeature">A condition on the table <c>sessions</c>.</param>
+    /// <param name="schemaVersion">The first schema version with the feature.</param>
+    public static string? FindOlderServer(SqlSession session, string lacksFeature, int schemaVersion) => session.Query(
+        $"""
+        SELECT agent_id FROM sessions WHERE {lacksFeature}
+        UNION ALL SELECT name FROM raft_nodes WHERE schema_version < {schemaVersion} AND state <> {(int)NodeState.Left}
+        """,
+        static row => row.Text(0)).FirstOrDefault();
+
     public static List<ClusterNode> ListNodes(SqlSession session)
     {
         long now = session.Scalar($"SELECT {session.Dialect.Now}")!.Value;

@@ -159,12 +159,7 @@ internal static class SplitSql
     // A stopped node of a cluster counts, because it can return.
     private static void RequireKnown(SqlSession session)
     {
-        if (session.Query(
-            $"""
-            SELECT agent_id FROM sessions WHERE knows_elasticity = 0
-            UNION ALL SELECT name FROM raft_nodes WHERE schema_version < {Migrations.WithElasticity} AND state <> {(int)NodeState.Left}
-            """,
-            static row => row.Text(0)) is [string older, ..])
+        if (SessionSql.FindOlderServer(session, "knows_elasticity = 0", Migrations.WithElasticity) is { } older)
         {
             throw new BrokerException(BrokerErrorCode.InvalidConfig, $"Server '{older}' has a version without splits. Upgrade it.");
         }
