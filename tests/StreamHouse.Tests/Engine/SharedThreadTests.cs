@@ -7,6 +7,7 @@ using StreamHouse.Broker.Quorum.Replicas;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Queues;
 using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
@@ -78,6 +79,33 @@ public sealed class SharedThreadTests
 
         _calls.Where(call => call.Value).Select(call => call.Key)
             .ShouldBeSubsetOf(["FindTransactionAsync", "TryChangeTransactionAsync", "CommitOffsetsAsync"]);
+    }
+
+    [Fact]
+    public async Task Takes_of_a_queue_call_no_port_on_a_shared_thread()
+    {
+        await using ClusterRig rig = await ClusterRig.StartAsync();
+        rig.WrapPorts = Watch;
+        LocalBroker agent = (await rig.AddAsync("a")).Broker;
+        TopicPartition partition = new((await agent.TopicAdmin.CreateAsync("t", 1, null, TopicConfig.Default, Ct)).Id, 0);
+        await Eventually.TrueAsync(() => agent.Partitions.Describe(partition).Online);
+        await agent.Queues.CreateAsync("g", partition.Topic, Ct);
+        await agent.AppendBatch(partition, EngineRig.Batch(["a", "b"]), Acks.All);
+        TakeRequest take = new("g", [partition], new(1, 1, 1 << 20) { Lock = QueueRules.LockMax }, Eventually.Limit) { FindsLeaders = true };
+
+        // The first take loads the queue, the second stays on the loop, and the third waits.
+        using TakeResult first = await OnLoopAsync(() => agent.Queues.TakeAsync(take, Ct));
+        using TakeResult second = await OnLoopAsync(() => agent.Queues.TakeAsync(Accepting(0), Ct));
+        Task<TakeResult> waiting = OnLoopAsync(() => agent.Queues.TakeAsync(Accepting(1), Ct));
+        await Eventually.TrueAsync(async () => (await agent.Queues.ListAsync("g", null, Ct))[0].Counts.Held == 0);
+        await agent.AppendBatch(partition, EngineRig.Batch(["c"]), Acks.All);
+        using TakeResult third = await waiting;
+
+        third.Partitions.ShouldHaveSingleItem().Ranges.ShouldHaveSingleItem().First.ShouldBe(2);
+        _calls.Where(call => call.Value).Select(call => call.Key).ShouldBeEmpty();
+
+        TakeRequest Accepting(long offset) =>
+            take with { Settlements = [new(partition, 1, SettlementKind.Session, [new(offset, offset, AcknowledgeType.Accept)])] };
     }
 
     [Fact]
