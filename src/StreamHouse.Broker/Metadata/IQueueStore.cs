@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Queues;
 using StreamHouse.Contracts.Topics;
@@ -69,11 +70,14 @@ public sealed record QueueLoad(QueueRow Row, IReadOnlyList<StoredPage> Pages, lo
 public sealed record QueueStarts(
     string Group, TopicId Topic, IReadOnlyList<long> Offsets, IReadOnlyList<int> Reset, long NewVersion, string ResetsName)
 {
-    /// <summary>Whether a missing queue is created. Otherwise the store refuses with <see cref="BrokerErrorCode.UnknownQueue"/>.</summary>
-    public bool MayCreate { get; init; } = true;
+    /// <summary>Whether the store refuses a missing queue with <see cref="BrokerErrorCode.UnknownQueue"/>. Otherwise it creates the queue.</summary>
+    /// <remarks>An older Raft leader refuses this field and the next, so they are sent only if they are set.</remarks>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool MustExist { get; init; }
 
     /// <summary>The cluster's settings that must exist. Otherwise the store refuses with <see cref="SettingsGone"/>.</summary>
-    public IReadOnlyList<string> NeededSettings { get; init; } = [];
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyList<string>? NeededSettings { get; init; }
 
     /// <summary>The failure of a creation whose settings were removed meanwhile.</summary>
     public static BrokerException SettingsGone() =>

@@ -17,13 +17,13 @@ internal static class QueueAdminSql
         ClusterVersion.Raise(session);
         TopicSql.Require(session, topic);
         bool isNew = QueueSql.List(session, group, topic).Count == 0;
-        if (isNew && !starts.MayCreate)
+        if (isNew && starts.MustExist)
         {
             throw QueueSql.Unknown();
         }
 
         AddGroup(session, group);
-        if (starts.NeededSettings.Any(name => session.Scalar("SELECT 1 FROM cluster_settings WHERE name = @name", ("@name", name)) is null))
+        if ((starts.NeededSettings ?? []).Any(name => session.Scalar("SELECT 1 FROM cluster_settings WHERE name = @name", ("@name", name)) is null))
         {
             throw QueueStarts.SettingsGone();
         }

@@ -31,6 +31,15 @@ public sealed class ShareGroupTests
         Encoding.UTF8.GetString(ClusterJson.Write(new StoredGroup("g", 1, "consumer", null))).ShouldNotContain(nameof(StoredGroup.IsShare));
 
     [Fact]
+    public void Queue_that_a_share_consumer_creates_has_no_field_that_an_older_leader_refuses()
+    {
+        string call = Encoding.UTF8.GetString(ClusterJson.Write(new QueueStarts("g", default, [0], [], 1, "resets")));
+
+        call.ShouldNotContain(nameof(QueueStarts.MustExist));
+        call.ShouldNotContain(nameof(QueueStarts.NeededSettings));
+    }
+
+    [Fact]
     public void Members_outlast_a_restart_and_expire_when_they_are_silent() => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync();

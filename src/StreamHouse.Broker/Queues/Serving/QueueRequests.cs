@@ -139,8 +139,8 @@ internal sealed class QueueRequests(QueueServices services, QueueRoutes routes, 
         }
         QueueStarts starts = new(stored, topic, offsets, [.. given.Keys.Order()], services.NewVersion(), ResetsName)
         {
-            MayCreate = mayCreate,
-            NeededSettings = RowsOf(group, settings),
+            MustExist = !mayCreate,
+            NeededSettings = settings.Count == 0 ? null : RowsOf(group, settings),
         };
         bool isNew = await services.Store.StartQueueAsync(starts, ct);
         await FollowAsync();
