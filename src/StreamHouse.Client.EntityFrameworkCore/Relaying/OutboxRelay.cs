@@ -18,6 +18,7 @@ internal sealed class OutboxRelay(IServiceProvider services, StreamHouseClient c
     private static readonly TimeSpan ReleaseTimeMax = TimeSpan.FromSeconds(5), DivergedPause = TimeSpan.FromMinutes(1);
 
     private readonly Guid _instance = Guid.NewGuid();
+    private readonly RoundSize _size = new(plan);
     private readonly RelayStatus _status =
         new(plan.Name, services.GetService<ILoggerFactory>()?.CreateLogger("StreamHouse.Client.Outbox") ?? NullLogger.Instance);
 
@@ -95,7 +96,7 @@ internal sealed class OutboxRelay(IServiceProvider services, StreamHouseClient c
         {
             RowPublisher publisher = new(client, plan);
             await using ConfiguredAsyncDisposable closing = publisher.OffContext();
-            await new RelaySession(db, lease, publisher, _status, plan.Clock).RunAsync(OutboxLink.Of(db), ct).OffContext();
+            await new RelaySession(db, lease, publisher, _size, _status, plan.Clock).RunAsync(OutboxLink.Of(db), ct).OffContext();
         }
         catch (DivergedException e)
         {

@@ -6,10 +6,8 @@ using StreamHouse.Client.EntityFrameworkCore.Tables;
 namespace StreamHouse.Client.EntityFrameworkCore.Relaying;
 
 /// <summary>Moves rows from the database to StreamHouse in rounds, until anything fails.</summary>
-internal sealed class RelaySession(DbContext db, RelayLease lease, RowPublisher publisher, RelayStatus status, TimeProvider clock)
+internal sealed class RelaySession(DbContext db, RelayLease lease, RowPublisher publisher, RoundSize size, RelayStatus status, TimeProvider clock)
 {
-    private const int RoundRowsMax = 32_768, RoundBytesMax = 16 << 20;
-
     private static readonly TimeSpan FirstPause = RelayPlan.PollInterval / 64, RefusalPause = TimeSpan.FromSeconds(5);
 
     private readonly LaneRows[] _lanes = [.. Enumerable.Range(0, OutboxLane.Count).Select(lane => new LaneRows(db, lane))];
@@ -53,7 +51,8 @@ internal sealed class RelaySession(DbContext db, RelayLease lease, RowPublisher 
             throw new DivergedException(restored.Lane, before[restored.Lane].Number);
         }
         status.Pending = behind.Sum(PendingIn);
-        await PublishAsync(await ReadAsync([.. behind.Where(lane => !_refusedAt.ContainsKey(lane.Lane))], ct).OffContext(), ct).OffContext();
+        List<OutboxRow> rows = await ReadAsync([.. behind.Where(lane => !_refusedAt.ContainsKey(lane.Lane))], ct).OffContext();
+        await size.MeasureAsync(() => PublishAsync(rows, ct)).OffContext();
         await RetryRefusedAsync(ct).OffContext();
         await CleanAsync(ct).OffContext();
         status.OnRound(_refusedAt.Keys);
@@ -71,12 +70,12 @@ internal sealed class RelaySession(DbContext db, RelayLease lease, RowPublisher 
         Random.Shared.Shuffle(lanes);
         List<OutboxRow> rows = [];
         long bytes = 0;
-        foreach (OutboxLane lane in lanes.TakeWhile(_ => bytes < RoundBytesMax))
+        foreach (OutboxLane lane in lanes.TakeWhile(_ => bytes < size.Bytes))
         {
             await lease.KeepAsync(ct).OffContext();
-            long rowsMax = Math.Min(PendingIn(lane), RoundRowsMax / lanes.Length);
+            long rowsMax = Math.Min(PendingIn(lane), size.Rows / lanes.Length);
             List<OutboxRow> read =
-                await _lanes[lane.Lane].ReadAsync(publisher.Position[lane.Lane], rowsMax, RoundBytesMax / lanes.Length, ct).OffContext();
+                await _lanes[lane.Lane].ReadAsync(publisher.Position[lane.Lane], rowsMax, size.Bytes / lanes.Length, ct).OffContext();
             rows.AddRange(read);
             bytes += read.Sum(row => row.Bytes);
         }
@@ -113,7 +112,7 @@ internal sealed class RelaySession(DbContext db, RelayLease lease, RowPublisher 
         foreach (int lane in _refusedAt.Keys.Where(lane => clock.GetElapsedTime(_refusedAt[lane]) >= RefusalPause).ToList())
         {
             _refusedAt.Remove(lane);
-            await PublishAsync(await _lanes[lane].ReadAsync(publisher.Position[lane], rowsMax: 1, RoundBytesMax, ct).OffContext(), ct).OffContext();
+            await PublishAsync(await _lanes[lane].ReadAsync(publisher.Position[lane], rowsMax: 1, size.Bytes, ct).OffContext(), ct).OffContext();
         }
     }
 
