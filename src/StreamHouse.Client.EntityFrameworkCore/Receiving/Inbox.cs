@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using StreamHouse.Client.Async;
@@ -38,15 +36,6 @@ internal sealed class Inbox<TContext>(TimeSpan retention) : IRecordInbox
         }
     }
 
-    // The topic belongs to the id, because a program can forward a record with its headers.
-    private static string IdOf(InboxDelivery delivery)
-    {
-        string id = Guid.TryParse(delivery.Headers.TextOf(OutboxRow.IdHeader), out Guid given)
-            ? $"{delivery.Partition.Topic}/{given}"
-            : $"{delivery.TopicId}/{delivery.Partition.Partition}/{delivery.Offset}";
-        return delivery.TombstoneOf is { } type ? $"{id}/{Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(type)), 0, 8)}" : id;
-    }
-
     // Begins the handler's transaction, unless the record is handled. The primary key decides between two workers that have it at the same time.
     private static async Task<bool> TryClaimAsync(DbContext db, InboxRow row, CancellationToken ct)
     {
@@ -79,7 +68,7 @@ internal sealed class Inbox<TContext>(TimeSpan retention) : IRecordInbox
         db.Require<InboxRow>();
         long nowMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         await SweepAsync(db, nowMs, ct).OffContext();
-        InboxRow row = new() { Group = delivery.Group, RecordId = IdOf(delivery), ExpiresMs = nowMs + (long)retention.TotalMilliseconds };
+        InboxRow row = new() { Group = delivery.Group, RecordId = RecordIds.Of(delivery), ExpiresMs = nowMs + (long)retention.TotalMilliseconds };
         try
         {
             if (!await TryClaimAsync(db, row, ct).OffContext())

@@ -13,7 +13,7 @@ public class InboxRow
     [Column("group_id"), MaxLength(800)]
     public string Group { get; set; } = "";
 
-    /// <summary>The topic and the outbox's id, or else the topic's id, the partition and the offset.</summary>
+    /// <summary>The topic, the outbox's id and a hash of the record, or else the record's place and timestamp.</summary>
     [Column("record_id"), MaxLength(320)]
     public string RecordId { get; set; } = "";
 

@@ -105,7 +105,11 @@ internal sealed class HandlerCalls
                 }
                 RecordRun.Entry entry = run[index];
                 string? tombstoneOf = entry.ValueBytes < 0 ? NamedType.Of(route.ValueType).Name : null;
-                InboxDelivery delivery = new(_group, topicId, partition, entry.Offset, entry.Headers ?? HeaderList.None, tombstoneOf);
+                InboxDelivery delivery = new(_group, topicId, partition, entry.Offset, entry.TimestampMs, entry.Headers ?? HeaderList.None, tombstoneOf)
+                {
+                    Key = run.KeyOf(entry).Span.ToArray(),
+                    Value = run.ValueOf(entry) ?? default,
+                };
                 await inbox.HandleOnceAsync(scope.ServiceProvider, delivery, CallOf(route, handler, record, ct), ct).OffContext();
             }
             return null;

@@ -127,7 +127,8 @@ public abstract class OutboxContract(bool usesPostgres) : OutboxRig(usesPostgres
         Order foreign = order with { Id = Guid.NewGuid() };
         await using Producer producer = Client.CreateProducer();
         await producer.SendAsync("orders", "ann", order, [.. original.Headers], ct: Ct);
-        long offset = (await producer.SendAsync("orders", "ann", foreign, Ct)).Offset;
+        DateTimeOffset sent = DateTimeOffset.UtcNow;
+        long offset = (await producer.SendAsync("orders", "ann", foreign, headers: [], timestamp: sent, ct: Ct)).Offset;
 
         // The first attempt fails in its save. The second one commits, but does not learn of that.
         DatabaseHooks hooks = new();
@@ -148,7 +149,7 @@ public abstract class OutboxContract(bool usesPostgres) : OutboxRig(usesPostgres
         (await Db.Invoices.CountAsync(Ct)).ShouldBe(2);
         Guid topic = (await Client.Admin.GetTopicAsync("orders", Ct)).Topic.Id;
         (await Db.Set<InboxRow>().Select(row => row.RecordId).ToListAsync(Ct))
-            .ShouldBe([$"orders/{original.Headers.TextOf("streamhouse.outbox.id")}", $"{topic}/0/{offset}"], ignoreOrder: true);
+            .ShouldBe([InboxIdOf(order, original.Headers), $"{topic}/0/{offset}/{sent.ToUnixTimeMilliseconds()}"], ignoreOrder: true);
 
         static void ConfigureQueue(QueueHandlerOptions queue)
         {

@@ -1,3 +1,5 @@
+using System.Text;
+using System.Text.Json;
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
@@ -7,7 +9,9 @@ using Microsoft.Extensions.Logging;
 using Npgsql;
 using StreamHouse.Client;
 using StreamHouse.Client.EntityFrameworkCore;
+using StreamHouse.Client.EntityFrameworkCore.Receiving;
 using StreamHouse.Client.EntityFrameworkCore.Tables;
+using StreamHouse.Records;
 using StreamHouse.ShopService;
 using StreamHouse.Testing;
 using StreamHouse.Tests.Client;
@@ -82,6 +86,14 @@ public abstract class OutboxRig(bool usesPostgres) : IAsyncLifetime
         await _hosts[^1].StartAsync(Ct);
         return _hosts[^1];
     }
+
+    /// <summary>Returns the inbox's id of an order that has the outbox's header.</summary>
+    protected static string InboxIdOf(Order order, IReadOnlyList<RecordHeader> headers) =>
+        RecordIds.Of(new InboxDelivery("", Guid.Empty, new("orders", 0), 0, 0, headers, null)
+        {
+            Key = Encoding.UTF8.GetBytes(order.Customer),
+            Value = JsonSerializer.SerializeToUtf8Bytes(order, JsonSerializerOptions.Web),
+        });
 
     protected ShopDb Open(IHost host)
     {

@@ -79,12 +79,13 @@ public sealed class PostgresOutboxTests() : OutboxContract(usesPostgres: true)
     {
         (Order contested, Order next) = (new("ann", 1, Guid.NewGuid()), new("ann", 2, Guid.NewGuid()));
         await using Producer producer = Client.CreateProducer();
-        await producer.SendAsync("orders", "ann", contested, [RecordHeader.FromText("streamhouse.outbox.id", $"{contested.Id}")], ct: Ct);
+        RecordHeader[] headers = [RecordHeader.FromText("streamhouse.outbox.id", $"{contested.Id}")];
+        await producer.SendAsync("orders", "ann", contested, headers, ct: Ct);
         await producer.SendAsync("orders", "ann", next, Ct);
         await Db.Database.CreateExecutionStrategy().ExecuteAsync(async () =>
         {
             await using IDbContextTransaction worker = await Db.Database.BeginTransactionAsync(Ct);
-            Db.Add(new InboxRow { Group = "billing", RecordId = $"orders/{contested.Id}", ExpiresMs = long.MaxValue });
+            Db.Add(new InboxRow { Group = "billing", RecordId = InboxIdOf(contested, headers), ExpiresMs = long.MaxValue });
             await Db.SaveChangesAsync(Ct);
             await StartAsync(more: services => services.AddConsumer<Order, Billing>("orders", "billing", handler => handler.UseInbox<ShopDb>()));
             await Eventually.TrueAsync(IsAnyBlockedAsync);
