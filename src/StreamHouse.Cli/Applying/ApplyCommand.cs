@@ -72,7 +72,7 @@ internal sealed class ApplyCommand(GlobalOptions globals, Terminal terminal)
         }
         if (request.AcceptedLosses.Count > 0)
         {
-            await ConfirmAsync(parse, $"{Plural.Of(request.AcceptedLosses.Count, "change")} of {plan.Changes.Count} can lose records.", ct);
+            await ConfirmAsync(parse, $"{Plural.Of(request.AcceptedLosses.Count, "change")} of {plan.Changes.Count} can cause a loss.", ct);
         }
         request.DryRun = false;
         return await client.ApplyAsync(request, ct);

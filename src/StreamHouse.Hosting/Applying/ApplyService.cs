@@ -4,6 +4,7 @@ using StreamHouse.Contracts;
 using StreamHouse.FrontEnds.Grpc.Security;
 using StreamHouse.Hosting.Applying.Plans;
 using StreamHouse.Hosting.Applying.Reading;
+using StreamHouse.Hosting.Engines;
 using StreamHouse.Registry.Access;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Security;
@@ -12,7 +13,8 @@ using StreamHouse.Services.Security.Web;
 namespace StreamHouse.Hosting.Applying;
 
 /// <summary>Serves <c>streamhouse.v1.ApplyService</c>. The sections demand the rights.</summary>
-internal sealed class ApplyService(IBroker broker, RegistryParts registry) : Rpc.V1.ApplyService.ApplyServiceBase, IDisposable
+internal sealed class ApplyService(IBroker broker, RegistryParts registry, OtherAgentGroups otherGroups)
+    : Rpc.V1.ApplyService.ApplyServiceBase, IDisposable
 {
     // One file at a time bounds the memory, and keeps two pipelines from planning the same change.
     private readonly SemaphoreSlim _turn = new(1);
@@ -21,6 +23,7 @@ internal sealed class ApplyService(IBroker broker, RegistryParts registry) : Rpc
     {
         Plan plan = new(broker, registry, caller, context.CancellationToken) { Prunes = request.Prune };
         await new Declaration(new ApplyFile(request.Text, request.SchemaFiles)).PlanAsync(plan);
+        await plan.TryAsync(default, _ => Losses.AddOfOtherGroupsAsync(plan, otherGroups));
         HashSet<Change> done = request.DryRun ? [] : await MakeAsync(plan, [.. request.AcceptedLosses]);
         return new ApplyFileResponse
         {

@@ -21,8 +21,11 @@ internal readonly record struct Place(Entry? Entry, int Line)
 /// <summary>One step that brings the server closer to the file.</summary>
 internal sealed record Change(Place Place, Verb Verb, string Kind, string Name, string Details, Func<Task> MakeAsync)
 {
-    /// <summary>The records that the step can lose, as a sentence. Null for none.</summary>
+    /// <summary>What the step can lose, as a sentence. Null for nothing.</summary>
     public string? Loss { get; init; }
+
+    /// <summary>Whether the step deletes something that all agent groups of a fleet share.</summary>
+    public bool DeletesShared { get; init; }
 
     /// <summary>Changes with the same batch are made together, when the first of them is. Null for a change of its own.</summary>
     public object? Batch { get; init; }

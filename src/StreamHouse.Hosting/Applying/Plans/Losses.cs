@@ -1,11 +1,12 @@
 using System.Globalization;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Hosting.Engines;
 using StreamHouse.PlainText;
 using StreamHouse.Services.Inspection;
 
 namespace StreamHouse.Hosting.Applying.Plans;
 
-/// <summary>Says which records a change can lose. Each method returns null if there are none.</summary>
+/// <summary>Says what a change can lose. Null stands for nothing.</summary>
 internal static class Losses
 {
     public static async Task<string?> OfDeletionAsync(Plan plan, TopicDescription topic)
@@ -18,6 +19,20 @@ internal static class Losses
     public static async Task<string?> OfSettingsAsync(Plan plan, TopicDescription topic, TopicConfig after) =>
         CauseOf(topic.Config, after) is { } cause && await CountAsync(plan, topic) is { } records
             ? $"{cause} can delete records of {topic.Name}, which has {records}." : null;
+
+    /// <summary>The file of one agent group seldom lists what the others need. So its deletions of shared things count as losses.</summary>
+    public static async Task AddOfOtherGroupsAsync(Plan plan, OtherAgentGroups groups)
+    {
+        if (!plan.Changes.Exists(change => change.DeletesShared) || await groups.ListAsync(plan.Cancellation) is not [_, ..] others)
+        {
+            return;
+        }
+        string names = string.Join(" and ", others.Select(name => name.Length > 0 ? $"the agent group '{name}'" : "the default agent group"));
+        foreach ((int index, Change change) in plan.Changes.Index().Where(pair => pair.Item.DeletesShared).ToList())
+        {
+            plan.Changes[index] = change with { Loss = $"'{change.Description}' also affects {names}." };
+        }
+    }
 
     public static string Records(long count) => string.Create(CultureInfo.InvariantCulture, $"{count:N0} record{(count == 1 ? "" : "s")}");
 

@@ -82,6 +82,9 @@ internal sealed class QuotaSection() : ListSection<Quota>("quotas", ["user", "cl
         string details = verb == Verb.Alter ? Shown.Changes(TextsOf(present), changes) : Shown.Values(TextsOf(wanted ?? present));
         plan.Changes.Add(new Change(
             place, verb, "quota", entity.ToString(), details,
-            () => new CheckedRules(plan.Caller).ChangeQuotasAsync(entity, values, plan.Cancellation)));
+            () => new CheckedRules(plan.Caller).ChangeQuotasAsync(entity, values, plan.Cancellation))
+        {
+            DeletesShared = verb == Verb.Delete,
+        });
     }
 }

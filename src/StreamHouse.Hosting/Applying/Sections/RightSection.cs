@@ -108,7 +108,7 @@ internal sealed class RightSection() : ListSection<Acl[]>("rights", ["user", "al
     }
 
     private static Change ChangeOf(Place place, Verb verb, Acl acl, Lazy<Task> batch) =>
-        new(place, verb, "right", UserOf(acl), Describe(acl, acl.Operation), () => batch.Value) { Batch = batch };
+        new(place, verb, "right", UserOf(acl), Describe(acl, acl.Operation), () => batch.Value) { Batch = batch, DeletesShared = verb == Verb.Delete };
 
     private void Compare(Plan plan, Place section)
     {

@@ -186,7 +186,10 @@ internal sealed class SchemaSection(IReadOnlyDictionary<string, string> files) :
         {
             return false;
         }
-        plan.Changes.Add(new Change(section, Verb.Delete, Kind, subject, "", () => Writes(plan).DeleteAsync(subject, null, isPermanent: false)));
+        plan.Changes.Add(new Change(section, Verb.Delete, Kind, subject, "", () => Writes(plan).DeleteAsync(subject, null, isPermanent: false))
+        {
+            DeletesShared = true,
+        });
         return true;
     }
 
