@@ -1,10 +1,11 @@
+using System.Text.RegularExpressions;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
 namespace StreamHouse.ApplyFiles;
 
 /// <summary>Builds the tree of a YAML text. The library's own tree has no limits for aliases.</summary>
-internal sealed class YamlTree
+internal sealed partial class YamlTree
 {
     private readonly Dictionary<AnchorName, FileNode> _anchors = [];
     private readonly Parser _parser;
@@ -55,10 +56,13 @@ internal sealed class YamlTree
         _ when line.TrimStart() is [] or ['#', ..] => null,
         ['\t', ..] => "The line is indented with a tab. YAML needs spaces.",
         ['`', '`', '`', ..] => "The line is a fence of Markdown. Remove it.",
-        [.., ' ', '*'] or [.., '[', '*', ']'] => "A * begins an alias in YAML. Put it in quotes: \"*\".",
+        _ when BareStar().IsMatch(line) => "A * begins an alias in YAML. Put it in quotes: \"*\".",
         _ when line.Contains('\u00A0') => "The line has a no-break space. Replace it with a plain space.",
         _ => null,
     };
+
+    [GeneratedRegex(@"[ \[,]\* ?(?:[,\]}]|\z)")]
+    private static partial Regex BareStar();
 
     private FileNode ReadDocuments()
     {

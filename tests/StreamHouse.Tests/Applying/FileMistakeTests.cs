@@ -7,6 +7,7 @@ namespace StreamHouse.Tests.Applying;
 public sealed class FileMistakeTests
 {
     private const string Topic = "topics:\n  - name: a\n";
+    private const string Schema = "schemas:\n- subject: a\n  type: json\n  schema:\n    const: ";
 
     [Theory]
     [InlineData("# nothing\n", 1, "empty")]
@@ -35,6 +36,13 @@ public sealed class FileMistakeTests
     [InlineData("topics: &a [*a]", 1, "no anchor")]
     [InlineData("topics: !include other.yaml", 1, "tag")]
     [InlineData("rights:\n  - user: *\n    topic: a", 2, "quotes")]
+    [InlineData("rights:\n  - {user: *, allow: read, topic: a}", 2, "quotes")]
+    [InlineData("rights:\n  - {user: a, allow: read, topic: *}", 2, "quotes")]
+    [InlineData(Schema + "010", 5, "no number of JSON")]
+    [InlineData(Schema + "0x10", 5, "no number of JSON")]
+    [InlineData(Schema + "1_000", 5, "no number of JSON")]
+    [InlineData(Schema + "+5", 5, "no number of JSON")]
+    [InlineData(Schema + ".5", 5, "no number of JSON")]
     [InlineData("rights: [{user: “a”, deny: read, topic: a}]", 1, "typographic")]
     [InlineData("rights: [{user: a, deny: read, topic: a*}]", 1, "prefix")]
     [InlineData("rights: [{user: a, deny: read, topic: a, host: office}]", 1, "IP address")]

@@ -65,6 +65,56 @@ public sealed class OtherFeatureTests : ApplyRig
         (await ApplyAsync(Mirrors, "--prune")).Output.ShouldBeEmpty();
     }
 
+    [Theory]
+    [InlineData("topics: [{name: a.b}]\nmirrors: [{topic: a_b, source: orders, link: east}]")]
+    [InlineData("mirrors:\n- {topic: a.b, source: orders, link: east}\n- {topic: a_b, source: orders, link: east}")]
+    public async Task Mirror_that_collides_with_another_new_name_is_refused_before_any_change(string file)
+    {
+        await using EmbeddedServer west = await TestSite.Quiet.With($"Links:east:Address={Server.BootstrapServers}").StartEmbeddedAsync();
+        Use(west.Endpoints.Grpc);
+
+        (await ApplyAsync(file, exits: ExitCode.Failure)).Error.ShouldContain("collides with 'a.b'");
+
+        (await ExportAsync()).ShouldNotContain("a.b");
+    }
+
+    [Theory]
+    [InlineData("{name: daed, settings: {errors.deadletterqueue.group.enable: true}}", true)]
+    [InlineData("{name: dead}", true)]
+    [InlineData("{name: dead, settings: {errors.deadletterqueue.group.enable: yes}}", false)]
+    public async Task Queue_gets_a_warning_if_no_topic_takes_its_dead_letters(string topic, bool warns)
+    {
+        const string Queues = "queues: [{topic: orders, group: mailer, settings: {errors.deadletterqueue.topic.name: dead}}]";
+
+        string error = (await ApplyAsync($"topics: [{topic}]\n{Queues}")).Error;
+
+        error.Contains("s.yaml:2: Dead letters wait until the topic 'dead'", StringComparison.Ordinal).ShouldBe(warns, error);
+    }
+
+    [Fact]
+    public async Task Queue_cannot_be_its_own_dead_letter_topic() =>
+        (await ApplyAsync("queues: [{topic: orders, group: g, settings: {errors.deadletterqueue.topic.name: orders}}]", exits: ExitCode.Failure))
+        .Error.ShouldContain("its own dead letters");
+
+    [Theory]
+    [InlineData("orders")]
+    [InlineData("other")]
+    public async Task Shorter_longest_delay_needs_consent_while_the_group_has_unfinished_records(string topic)
+    {
+        await ApplyAsync(FileOf("orders", "40d"));
+        await ApplyAsync(FileOf("orders", "30d"));
+        await RunAsync("produce orders later");
+
+        (await ApplyAsync(FileOf(topic, "1s"), exits: ExitCode.Failure)).Error.ShouldContain("It has 1 record unfinished");
+
+        (await ExportAsync()).ShouldContain("streamhouse.delay.max.ms: 30 d");
+        await ApplyAsync(FileOf(topic, "31d"));
+        await ApplyAsync(FileOf(topic, "0"), "--yes");
+
+        static string FileOf(string name, string delay) =>
+            $"topics: [{{name: {name}}}]\nqueues: [{{topic: {name}, group: g, settings: {{streamhouse.delay.max.ms: {delay}}}}}]";
+    }
+
     [Fact]
     public async Task Export_has_the_own_limit_of_a_patterns_mirror()
     {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Hosting.Engines;
 using StreamHouse.PlainText;
@@ -19,6 +20,19 @@ internal static class Losses
     public static async Task<string?> OfSettingsAsync(Plan plan, TopicDescription topic, TopicConfig after) =>
         CauseOf(topic.Config, after) is { } cause && await CountAsync(plan, topic) is { } records
             ? $"{cause} can delete records of {topic.Name}, which has {records}." : null;
+
+    /// <summary>Retention spares unfinished records for their group's longest delay. That setting applies to all queues of the group.</summary>
+    public static async Task<string?> OfDelayAsync(
+        Plan plan, string group, IReadOnlyDictionary<string, string> present, IReadOnlyDictionary<string, string?> changes)
+    {
+        if (changes.GetValueOrDefault(QueueRules.DelayMaxName) is not { } after
+            || long.Parse(after, CultureInfo.InvariantCulture) >= new QueueRules(present).DelayMaxMs)
+        {
+            return null;
+        }
+        long open = (await plan.Broker.Queues.ListAsync(group, null, plan.Cancellation)).Sum(queue => queue.Counts.Lag());
+        return open == 0 ? null : $"A shorter longest delay can delete or deliver early what {group} has scheduled. It has {Records(open)} unfinished.";
+    }
 
     /// <summary>The file of one agent group seldom lists what the others need. So its deletions of shared things count as losses.</summary>
     public static async Task AddOfOtherGroupsAsync(Plan plan, OtherAgentGroups groups)

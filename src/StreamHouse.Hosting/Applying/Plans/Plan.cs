@@ -39,6 +39,9 @@ internal sealed class Plan(IBroker broker, RegistryParts registry, Caller caller
     /// <summary>The topics and mirrors that the file declares.</summary>
     public HashSet<string> DeclaredTopics { get; } = [];
 
+    /// <summary>The declared topics that opt in to dead letters.</summary>
+    public HashSet<string> DeadLetterTopics { get; } = [];
+
     /// <summary>Tests for the names of the mirrors that new patterns can create.</summary>
     public List<Func<string, bool>> NewPatterns { get; } = [];
 

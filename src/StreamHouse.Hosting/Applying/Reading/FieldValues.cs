@@ -127,6 +127,8 @@ internal static partial class FieldValues
         MapNode map => new JsonObject(map.Fields.Select(field => KeyValuePair.Create(field.Key, JsonOf(field.Value)))),
         ListNode list => new JsonArray([.. list.Items.Select(JsonOf)]),
         TextNode { IsQuoted: false } plain when JsonLiteral().IsMatch(plain.Text) => JsonNode.Parse(plain.Text),
+        TextNode { IsQuoted: false } plain when YamlNumber().IsMatch(plain.Text) =>
+            throw new FileMistake(plain.Line, $"{plain.Text} is no number of JSON. Write it in plain decimal digits, or as text in quotes."),
         TextNode { IsNull: false } text => text.Text,
         _ => null,
     };
@@ -140,4 +142,7 @@ internal static partial class FieldValues
 
     [GeneratedRegex(@"\A(?:true|false|-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?(?:[eE][-+]?[0-9]+)?)\z")]
     private static partial Regex JsonLiteral();
+
+    [GeneratedRegex(@"\A[-+]?(?:0[xob][0-9a-fA-F_]+|(?:[0-9][0-9_]*(?:\.[0-9_]*)?|\.[0-9]+)(?:[eE][-+]?[0-9]+)?)\z")]
+    private static partial Regex YamlNumber();
 }

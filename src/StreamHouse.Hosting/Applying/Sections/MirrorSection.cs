@@ -31,6 +31,10 @@ internal sealed class MirrorSection()
             {
                 plan.Refuse(Place.Of(entry), $"'{name}' is also under 'topics'. A mirror creates its own topic, so remove one of them.");
             }
+            else if (wanted.Topic is { } own && plan.DeclaredTopics.FirstOrDefault(other => TopicName.Collide(own, other)) is { } similar)
+            {
+                plan.Refuse(Place.Of(entry), $"Mirror '{own}' collides with '{similar}': names must differ in more than '.' and '_'.");
+            }
             else if (failedLinks.TryGetValue(wanted.Link, out Problem? failure))
             {
                 plan.Problems.Add(failure with { Place = Place.Of(entry) });

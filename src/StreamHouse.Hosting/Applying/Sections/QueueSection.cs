@@ -102,6 +102,7 @@ internal sealed class QueueSection() : ListSection<WantedQueue>("queues", "topic
         bool exists = topic is not null && (await Queues(plan).ListAsync(wanted.Group, topic.Id, plan.Cancellation)).Count > 0;
         IReadOnlyDictionary<string, string> present = SettingsOf(plan, wanted.Group);
         SortedDictionary<string, string?> changes = Shown.Difference(present, wanted.Settings);
+        CheckDeadLetters(plan, place, wanted.Topic, changes.GetValueOrDefault(QueueRules.DeadLettersName));
         if (changes.Count > 0)
         {
             plan.Caller.Demand(RightTo.AlterGroupSettings, wanted.Group);
@@ -119,7 +120,24 @@ internal sealed class QueueSection() : ListSection<WantedQueue>("queues", "topic
         }
         plan.Changes.Add(new Change(
             place, exists ? Verb.Alter : Verb.Create, Kind, $"{wanted.Topic}/{wanted.Group}",
-            exists ? Shown.Changes(present, changes) : Shown.Values(wanted.Settings), () => CreateAsync(plan, wanted)));
+            exists ? Shown.Changes(present, changes) : Shown.Values(wanted.Settings), () => CreateAsync(plan, wanted))
+        {
+            Loss = await Losses.OfDelayAsync(plan, wanted.Group, present, changes),
+        });
+    }
+
+    private static void CheckDeadLetters(Plan plan, Place place, string source, string? name)
+    {
+        if (name == source)
+        {
+            plan.Refuse(place, $"Topic '{name}' cannot take its own dead letters. Change {QueueRules.DeadLettersName}.");
+        }
+        else if (name is { Length: > 0 } && !plan.DeadLetterTopics.Contains(name)
+            && plan.Broker.Topics.Find(name)?.Config[QueueRules.TakesDeadLettersName] != "true")
+        {
+            // A worker or another file may still create it.
+            plan.Warn(place, $"Dead letters wait until the topic '{name}' exists with {QueueRules.TakesDeadLettersName}=true.");
+        }
     }
 
     private static async Task<bool> HasOffsetsAsync(Plan plan, string group)

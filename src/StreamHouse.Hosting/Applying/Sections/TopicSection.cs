@@ -38,6 +38,10 @@ internal sealed class TopicSection() : ListSection<WantedTopic>("topics", "name"
         {
             WantedTopic wanted = Fit(plan, entry, declared);
             plan.DeclaredTopics.Add(wanted.Name);
+            if (wanted.Config[QueueRules.TakesDeadLettersName] == "true")
+            {
+                plan.DeadLetterTopics.Add(wanted.Name);
+            }
             await plan.TryAsync(Place.Of(entry), async _ =>
             {
                 plan.Caller.Demand(RightTo.DescribeTopic, wanted.Name);
