@@ -5,6 +5,11 @@
 {{- if and (ne (int .Values.node.replicas) 3) (ne .Values.mode "cluster") }}
   {{- fail "node.replicas: only a cluster has nodes. Set mode=cluster." }}
 {{- end }}
+{{- range $kind, $mode := dict "server" "single" "node" "cluster" }}
+  {{- if and (ne (int (get $.Values $kind).storageGiB) 50) (ne $.Values.mode $mode) }}
+    {{- fail (printf "%s.storageGiB: it has an effect only with mode=%s, and a volume's size cannot change later." $kind $mode) }}
+  {{- end }}
+{{- end }}
 {{- if and .Values.tls.secret (ne .Values.mode "single") (not .Values.tls.peerSecret) }}
   {{- fail "tls.peerSecret: with TLS, several servers need a certificate for their calls to each other." }}
 {{- end }}
@@ -17,6 +22,9 @@
 {{- if and .Values.cold.enabled (ne .Values.mode "fleet") }}
   {{- fail "cold.enabled: the chart has cold servers only for mode=fleet." }}
 {{- end }}
+{{- if and (kindIs "string" .Values.apply) (contains "\x00" .Values.apply) }}
+  {{- fail "apply: Helm would damage this file, which looks like UTF-16. Save it as UTF-8." }}
+{{- end }}
 {{- if and (kindIs "string" .Values.apply) (regexMatch "^[^:#{\\n]+$" .Values.apply) }}
   {{- fail "apply: it takes the contents of a file, not its name. Use --set-file apply=FILE." }}
 {{- end }}
@@ -26,6 +34,13 @@
     {{- fail "apply: the file is empty, so no server would start. Give it a section, such as 'topics: []'." }}
   {{- end }}
   {{- $file = fromYaml $file }}
+{{- end }}
+{{- $sections := list "settings" "schemas" "topics" "mirrors" "queues" "quotas" "rights" }}
+{{- range keys $file }}
+  {{- /* Helm reports a text that it cannot parse as the key Error. The servers may still read it, such as JSON with comments. */ -}}
+  {{- if and (regexMatch "^[a-z]+$" .) (not (has . $sections)) }}
+    {{- fail (printf "apply: there is no section '%s', so no server would start. Use %s." . (join ", " $sections)) }}
+  {{- end }}
 {{- end }}
 {{- range $file.schemas }}
   {{- if and (kindIs "map" .) (hasKey . "file") }}
