@@ -10,11 +10,18 @@ internal sealed class PositionTopic(StreamHouseClient client, string topic)
 
     private static readonly TimeSpan MarkerPause = TimeSpan.FromMilliseconds(100);
 
-    public async Task CreateIfMissingAsync(CancellationToken ct)
+    /// <summary>Creates the topic if it is missing. Warns if somebody else has created it, and retention would delete the position.</summary>
+    public async Task PrepareAsync(RelayStatus status, CancellationToken ct)
     {
         try
         {
-            await client.Admin.GetTopicAsync(topic, ct).OffContext();
+            TopicDetails present = await client.Admin.GetTopicAsync(topic, ct).OffContext();
+
+            // Without the right to describe its settings, the topic shows none.
+            if (present.EffectiveConfig.GetValueOrDefault("cleanup.policy", "compact") != "compact")
+            {
+                status.OnPositionExpires(topic);
+            }
         }
         catch (StreamHouseException e) when (e.Code == StreamHouseErrorCode.UnknownTopic)
         {

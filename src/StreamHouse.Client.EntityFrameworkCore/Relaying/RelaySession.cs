@@ -17,7 +17,7 @@ internal sealed class RelaySession(DbContext db, RelayLease lease, RowPublisher 
 
     public async Task RunAsync(OutboxLink link, CancellationToken ct)
     {
-        await publisher.StartAsync(ct).OffContext();
+        await publisher.StartAsync(status, ct).OffContext();
         await (lease.Resumes ? ResumeAsync(ct) : Task.CompletedTask).OffContext();
         for (TimeSpan pause = FirstPause; ;)
         {

@@ -46,6 +46,8 @@ internal sealed partial class RelayStatus : IDisposable
 
     public void OnResumed(int lanes) => LogResumed(_log, _name, lanes);
 
+    public void OnPositionExpires(string topic) => LogPositionExpires(_log, _name, topic);
+
     public void OnStandby()
     {
         Pending = 0;
@@ -116,4 +118,7 @@ internal sealed partial class RelayStatus : IDisposable
 
     [LoggerMessage(4, LogLevel.Warning, "The outbox {Outbox} resumes with the rows that the database has. Lanes with a new position: {Lanes}")]
     private static partial void LogResumed(ILogger logger, string outbox, int lanes);
+
+    [LoggerMessage(5, LogLevel.Warning, "The outbox {Outbox} stops if retention deletes its position. Give the topic {Topic} cleanup.policy=compact")]
+    private static partial void LogPositionExpires(ILogger logger, string outbox, string topic);
 }

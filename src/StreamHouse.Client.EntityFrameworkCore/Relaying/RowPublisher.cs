@@ -23,10 +23,10 @@ internal sealed class RowPublisher(StreamHouseClient client, RelayPlan plan) : I
     public Position Position { get; private set; } = Position.Start;
 
     /// <summary>Fences the last relay first. Otherwise it could commit after the position is read.</summary>
-    public async Task StartAsync(CancellationToken ct)
+    public async Task StartAsync(RelayStatus status, CancellationToken ct)
     {
         PositionTopic topic = new(client, plan.Topic);
-        await topic.CreateIfMissingAsync(ct).OffContext();
+        await topic.PrepareAsync(status, ct).OffContext();
         await _producer.InitTransactionsAsync(ct).OffContext();
         Position = await topic.ReadAsync(ct).OffContext();
     }

@@ -57,6 +57,20 @@ public sealed class RelayTests() : OutboxRig(usesPostgres: false)
         await ShouldPublishAsync(first, second);
     }
 
+    [Theory]
+    [InlineData("delete", true)]
+    [InlineData("compact,delete", true)]
+    [InlineData("compact", false)]
+    public async Task A_relay_warns_if_retention_can_delete_its_position(string policy, bool warns)
+    {
+        await Client.Admin.CreateTopicAsync(new(PositionTopic) { Config = new Dictionary<string, string> { ["cleanup.policy"] = policy } }, Ct);
+
+        await StartAsync();
+
+        await ShouldPublishAsync(await PlaceAsync(1));
+        Explain().Contains("cleanup.policy=compact", StringComparison.Ordinal).ShouldBe(warns);
+    }
+
     [Fact]
     public async Task A_commit_with_an_unknown_outcome_is_not_repeated()
     {
