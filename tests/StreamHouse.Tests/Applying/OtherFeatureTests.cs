@@ -73,7 +73,7 @@ public sealed class OtherFeatureTests : ApplyRig
         await using EmbeddedServer west = await TestSite.Quiet.With($"Links:east:Address={Server.BootstrapServers}").StartEmbeddedAsync();
         Use(west.Endpoints.Grpc);
 
-        (await ApplyAsync(file, exits: ExitCode.Failure)).Error.ShouldContain("collides with 'a.b'");
+        (await ApplyAsync(file, exits: ExitCode.Usage)).Error.ShouldContain("collides with 'a.b'");
 
         (await ExportAsync()).ShouldNotContain("a.b");
     }
@@ -88,12 +88,12 @@ public sealed class OtherFeatureTests : ApplyRig
 
         string error = (await ApplyAsync($"topics: [{topic}]\n{Queues}")).Error;
 
-        error.Contains("s.yaml:2: Dead letters wait until the topic 'dead'", StringComparison.Ordinal).ShouldBe(warns, error);
+        error.Contains("s.yaml:2: warning: Dead letters wait until the topic 'dead'", StringComparison.Ordinal).ShouldBe(warns, error);
     }
 
     [Fact]
     public async Task Queue_cannot_be_its_own_dead_letter_topic() =>
-        (await ApplyAsync("queues: [{topic: orders, group: g, settings: {errors.deadletterqueue.topic.name: orders}}]", exits: ExitCode.Failure))
+        (await ApplyAsync("queues: [{topic: orders, group: g, settings: {errors.deadletterqueue.topic.name: orders}}]", exits: ExitCode.Usage))
         .Error.ShouldContain("its own dead letters");
 
     [Theory]
