@@ -45,6 +45,7 @@ public sealed record QueueRow(
     string Group, TopicPartition Partition, long Version, long Epoch, long Cursor, long StartOffset, QueueCounts Counts, bool IsFull)
 {
     /// <summary>Whether it follows the source of a mirror. The first take ends that.</summary>
+    /// <remarks>A write never begins it. There, true means that the write has no take, although it may hold records from before a failback.</remarks>
     public bool IsCopied { get; init; }
 }
 

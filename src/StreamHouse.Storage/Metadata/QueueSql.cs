@@ -64,13 +64,13 @@ internal static class QueueSql
             $"""
             UPDATE queue_partitions SET version = version + 1, epoch = @epoch, cursor_offset = @cursor, start_offset = @start,
                    ready = @ready, held = @held, waiting = @waiting, rejected = @rejected, dead = @dead, expired = @expired, is_full = @full,
-                   copied = CASE WHEN @held > 0 THEN 0 ELSE copied END
+                   copied = CASE WHEN @held > 0 AND @copied = 0 THEN 0 ELSE copied END
              WHERE {OnePartition} AND version = @version
             """,
             order,
             [
                 "@group", "@topic", "@partition", "@version", "@epoch", "@cursor", "@start",
-                "@ready", "@held", "@waiting", "@rejected", "@dead", "@expired", "@full",
+                "@ready", "@held", "@waiting", "@rejected", "@dead", "@expired", "@full", "@copied",
             ],
             (i, values) =>
             {
@@ -79,7 +79,7 @@ internal static class QueueSql
                 (values[3], values[4], values[5], values[6]) = (row.Version, row.Epoch, row.Cursor, row.StartOffset);
                 (values[7], values[8], values[9]) = (row.Counts.Ready, row.Counts.Held, row.Counts.Waiting);
                 (values[10], values[11], values[12]) = (row.Counts.Rejected, row.Counts.Dead, row.Counts.Expired);
-                values[13] = row.IsFull ? 1 : 0;
+                (values[13], values[14]) = (row.IsFull ? 1 : 0, row.IsCopied ? 1 : 0);
             });
         Array.Sort(order, stored);
         WritePages(session, [.. writes.Where((_, i) => stored[i] == 1).SelectMany(write => write.Pages.Select(page => (write.Row, page)))]);

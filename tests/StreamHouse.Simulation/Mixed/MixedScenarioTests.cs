@@ -31,6 +31,9 @@ public sealed class MixedScenarioTests
     public void Workers_repeat_what_they_finished_after_the_checkpoint_that_a_restore_falls_back_to() => SharedRuns.ShouldHold("mixed", 118200798);
 
     [Fact]
+    public void A_queue_follows_its_source_after_a_failback_although_old_locks_end() => SharedRuns.ShouldHold("mixed", 120100500);
+
+    [Fact]
     public void The_table_counts_the_runs_in_which_both_features_acted()
     {
         PairTable table = new();

@@ -74,6 +74,27 @@ public abstract class MirrorStoreContract : MetadataStoreContract
         (await ReadLeaseAsync(new(id, 1))).Gate.ShouldBe(WriteGate.Copying);
     }
 
+    [Theory]
+    [InlineData(false, 9)]
+    [InlineData(true, 0)]
+    public async Task Queue_with_held_records_follows_after_a_failback_until_a_write_has_a_take(bool hasTake, long start)
+    {
+        Session process = new(Me, "me", new Dictionary<string, string>()) { KnowsRegions = true, KnowsQueues = true };
+        await Store.RegisterSessionAsync(process, null, Ct);
+        TopicId id = (await CreateTopicAsync("t", partitions: 1)).Id;
+        Lease lease = await TakeAsync(new(id, 0), Me);
+        await Store.StartQueueAsync(new("g", id, [0], [], 1, ClusterSettings.QueueResetsName), Ct);
+        QueueRow row = (await Store.LoadQueueAsync(new("g", lease.Partition, lease.Epoch, Me, 1), Ct)).Row;
+        await Store.ChangeTopicConfigAsync(id, c => c.With(TopicConfig.SealedName, "true"), Ct);
+        await Store.SettleGateAsync(new(new(lease.Partition, lease.Epoch), Me, 1, 0, -1), Ct);
+        (await Store.TurnIntoMirrorAsync(MirrorOf(id), (await Store.ReadFinalOffsetsAsync(id, Ct))!, ProducerIdBase, Ct)).ShouldBeTrue();
+
+        (await Store.WriteQueuesAsync([new(row with { Cursor = 2, Counts = new() { Held = 1 }, IsCopied = !hasTake }, [])], Ct)).ShouldBe([true]);
+        await Store.CopyOffsetsAsync([new("g", lease.Partition, 9, null) { IsOfQueue = true }], Ct);
+
+        (await Store.ListQueuesAsync("g", id, Ct)).Single().StartOffset.ShouldBe(start);
+    }
+
     [Fact]
     public async Task Only_the_holder_stores_reports_fences_and_epochs()
     {

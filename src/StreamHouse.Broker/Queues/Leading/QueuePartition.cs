@@ -200,7 +200,11 @@ internal sealed partial class QueuePartition
             (_commitInFlight, _nextCommit, _isEnlisted, _mustWrite) = (_nextCommit, null, false, false);
             StoredPage[] pages = State.TakeChanges(_services.DeadBytesMax);
             CountBytes();
-            _stored = new(_stored.Group, _stored.Partition, _stored.Version, Writer.Epoch, State.Cursor, State.StartOffset, State.Counts, IsFull);
+            _stored = new(_stored.Group, _stored.Partition, _stored.Version, Writer.Epoch, State.Cursor, State.StartOffset, State.Counts, IsFull)
+            {
+                IsCopied = !State.HasDelivered,
+            };
+            State.HasDelivered = false;
             if (_stored.IsFull && !_wasFull)
             {
                 _wasFull = true;

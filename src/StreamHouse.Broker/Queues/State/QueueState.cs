@@ -43,6 +43,9 @@ internal sealed class QueueState
 
     public long Cursor { get; private set; }
 
+    /// <summary>Set by each delivery. The writer of the changes clears it.</summary>
+    public bool HasDelivered { get; set; }
+
     public long StartOffset => Pages.Find(RangeKind.Open)?.First ?? Cursor;
 
     public bool IsOrdered => _keys is not null;
@@ -146,6 +149,7 @@ internal sealed class QueueState
         QueueRange held = range.As(RangeState.Held) with { Deliveries = (byte)(range.Deliveries + 1), Holder = holder, LockMs = lockMs };
         Change(range, held with { Time = Now.Monotonic + lockMs });
         Tally.Add(QueueEvent.Delivered, range.Count);
+        HasDelivered = true;
         return new TakenRange(held.First, held.End - 1, held.Deliveries);
     }
 
