@@ -284,7 +284,9 @@ public class UploadTests
         Task<AppendResult> late = rig.Append(topic, EngineRig.Batch(["zombie"]));
         await rig.AppendAsync(other, "b");
         rig.Broker.Uploads.Flush();
-        await Eventually.TrueAsync(() => !rig.Status(topic).Online);
+
+        // The writer closes first, and then leaves. An append between the two gets Fenced.
+        await Eventually.TrueAsync(() => rig.Status(topic) == PartitionStatus.Offline(new TopicPartition(topic.Id, 0)));
 
         if (durability == Durability.Object)
         {
