@@ -117,7 +117,7 @@ row_order() {
 }
 
 row_scheduled() {
-  ((turn % 4 == 1)) || return 0
+  ((turn > 0)) || return 0
   local server=timed due before began result
   start_alone timed
   due=$(($(milliseconds) + 15000))

@@ -5,8 +5,8 @@ namespace StreamHouse.Contracts.Diagnostics;
 
 /// <summary>
 /// Runs background loops. None ends unseen: an exception is logged and counted. Then the loop restarts, or the process ends. A loop may restart if it
-/// begins each pass with stored or checked state. Otherwise it could lose or repeat work, so the process must end. No loop runs on a
-/// <see cref="SharedThread"/>, even if a request starts it there.
+/// begins each pass with stored or checked state. Otherwise it could lose or repeat work, so the process must end. A loop leaves a
+/// <see cref="SharedThread"/> on which a request starts it, unless it asks to stay.
 /// </summary>
 /// <remarks>
 /// Three kinds of tasks do not need this class: those that pass every exception to a waiting caller (loads of the caches, the read barrier), those
@@ -84,11 +84,19 @@ public sealed class BackgroundLoops(Action<BackgroundLoop> count, TimeProvider c
     /// <param name="work">The work.</param>
     /// <param name="fail">Called with the exception. It must end the process.</param>
     /// <returns>A task that never fails.</returns>
-    public async Task RunOrFailAsync(BackgroundLoop loop, Func<Task> work, Action<Exception> fail)
+    public Task RunOrFailAsync(BackgroundLoop loop, Func<Task> work, Action<Exception> fail) => RunOrFailAsync(loop, work, fail, mayStay: false);
+
+    /// <summary>Runs work that cannot start again. If it may stay on a <see cref="SharedThread"/>, it must leave that itself for all that is long.</summary>
+    /// <returns>A task that never fails.</returns>
+    public async Task RunOrFailAsync(BackgroundLoop loop, Func<Task> work, Action<Exception> fail, bool mayStay)
     {
         ArgumentNullException.ThrowIfNull(work);
         ArgumentNullException.ThrowIfNull(fail);
-        await SharedThread.LeaveAsync();
+        if (!mayStay)
+        {
+            await SharedThread.LeaveAsync();
+        }
+
         try
         {
             await work();

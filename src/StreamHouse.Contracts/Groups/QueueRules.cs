@@ -101,9 +101,21 @@ public sealed class QueueRules(IReadOnlyDictionary<string, string> values)
     /// <summary>The longest wait that a release can name.</summary>
     public TimeSpan ReleaseDelayMax => TimeSpan.FromMilliseconds(Math.Max(DelayMaxMs, TimeSpan.MillisecondsPerDay));
 
-    /// <summary>Returns a group's rules. It reuses the known ones if the settings are the same.</summary>
-    public static QueueRules Of(GroupSettings settings, string group, QueueRules? known) =>
-        settings.Of(group) is var present && ReferenceEquals(present, known?.Values) ? known : new QueueRules(present);
+    // Settings that are known to have these values. They save each request a search for its group.
+    private GroupSettings? Source { get; set; }
+
+    /// <summary>Returns a group's rules. It reuses that group's known ones if the settings are the same.</summary>
+    public static QueueRules Of(GroupSettings settings, string group, QueueRules? known)
+    {
+        if (known is not null && ReferenceEquals(settings, known.Source))
+        {
+            return known;
+        }
+
+        QueueRules rules = settings.Of(group) is var present && ReferenceEquals(present, known?.Values) ? known : new QueueRules(present);
+        rules.Source = settings;
+        return rules;
+    }
 
     /// <summary>The wait in ms after a record's delivery with this number has failed.</summary>
     public long BackoffAfter(int deliveries) => Math.Max(BackoffMs, Math.Min(BackoffMaxMs, BackoffMs << Math.Clamp(deliveries - 1, 0, 30)));

@@ -98,8 +98,9 @@ public sealed class TakeResult(IReadOnlyList<BrokerErrorCode> settled, IReadOnly
     /// <inheritdoc/>
     public void Dispose()
     {
-        foreach (TakenRecords taken in partitions)
+        for (int i = 0; i < partitions.Count; i++)
         {
+            TakenRecords taken = partitions[i];
             Budget?.Release(taken.Batches.Length);
             taken.Release();
         }

@@ -197,6 +197,12 @@ internal sealed class KafkaConnection
                 }
                 // All received requests have started. Send the ready responses together.
                 _writer.Pump();
+                if (!_frames.HasBytes)
+                {
+                    // The usual wait is here, so that no further method waits with it.
+                    Volatile.Write(ref _receivingSince, 0);
+                    await _transport.ReceiveAsync(Memory<byte>.Empty, isRest: false);
+                }
                 if (!await ReceiveAsync())
                 {
                     return;
@@ -215,12 +221,7 @@ internal sealed class KafkaConnection
     private async ValueTask<bool> ReceiveAsync()
     {
         bool isRest = _frames.HasBytes;
-        if (!isRest)
-        {
-            Volatile.Write(ref _receivingSince, 0);
-            await _transport.ReceiveAsync(Memory<byte>.Empty, isRest);
-        }
-        else
+        if (isRest)
         {
             if (_receivingSince == 0)
             {

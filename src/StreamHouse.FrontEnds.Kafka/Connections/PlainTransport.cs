@@ -33,7 +33,7 @@ internal sealed class PlainTransport(PolledSocket socket) : Transport
             return SendManyAsync(pieces);
         }
         ArraySegment<byte> piece = pieces.Pieces[0];
-        int sent = TrySend(pieces.Pieces, 0, 0);
+        int sent = TrySend(piece);
         return sent == piece.Count ? ValueTask.CompletedTask : SendManyAsync(pieces, Math.Max(0, sent));
     }
 
@@ -90,6 +90,14 @@ internal sealed class PlainTransport(PolledSocket socket) : Transport
                 offset = 0;
             }
             offset += sent;
+        }
+    }
+
+    private unsafe int TrySend(ReadOnlySpan<byte> piece)
+    {
+        fixed (byte* start = piece)
+        {
+            return socket.TrySend([new() { Start = start, Bytes = (nuint)piece.Length }]);
         }
     }
 

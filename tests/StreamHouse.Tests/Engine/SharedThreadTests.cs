@@ -14,6 +14,7 @@ using StreamHouse.Contracts.Transactions;
 using StreamHouse.Hosting.Clusters;
 using StreamHouse.Records;
 using StreamHouse.Tests.Groups;
+using StreamHouse.Tests.Queues;
 using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
@@ -82,7 +83,7 @@ public sealed class SharedThreadTests
     }
 
     [Fact]
-    public async Task Takes_of_a_queue_call_no_port_on_a_shared_thread()
+    public async Task Takes_of_a_queue_only_start_their_commit_on_a_shared_thread()
     {
         await using ClusterRig rig = await ClusterRig.StartAsync();
         rig.WrapPorts = Watch;
@@ -102,10 +103,51 @@ public sealed class SharedThreadTests
         using TakeResult third = await waiting;
 
         third.Partitions.ShouldHaveSingleItem().Ranges.ShouldHaveSingleItem().First.ShouldBe(2);
-        _calls.Where(call => call.Value).Select(call => call.Key).ShouldBeEmpty();
+        _calls.Where(call => call.Value).Select(call => call.Key).ShouldBeSubsetOf(["WriteQueuesAsync"]);
 
         TakeRequest Accepting(long offset) =>
             take with { Settlements = [new(partition, 1, SettlementKind.Session, [new(offset, offset, AcknowledgeType.Accept)])] };
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(5000, false)]
+    public async Task Committer_of_queues_stays_on_a_shared_thread_only_for_small_states(int scheduled, bool stays)
+    {
+        await using EngineRig engine = await EngineRig.StartAsync();
+        QueueRig rig = await QueueRig.CreateAsync(engine, "streamhouse.delay.max.ms=86400000");
+        await rig.SendAsync(string.Join(' ', Enumerable.Range(0, scheduled).Select(i => $"later@{rig.NowMs + 3_600_000 + i}")) + " now");
+        Delivery held = (await rig.ExpectAsync("now"))[0];
+        TopicDescription small = await engine.CreateTopicAsync("small");
+        await rig.Queues.CreateAsync("g", small.Id, Ct);
+        await engine.Append(small, EngineRig.Batch([.. Enumerable.Repeat("a", 100)]));
+        TakeRequest take = rig.Request(max: 1) with { Partitions = [new(small.Id, 0)], FindsLeaders = true };
+        TaskCompletionSource<bool> secondWrite = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task? accepted = null;
+
+        // The other queue changes while the loop sends a commit, so the same run of the committer stores it.
+        engine.Metadata.OnCall = name =>
+        {
+            if (name == "WriteQueuesAsync" && accepted is not null)
+            {
+                secondWrite.TrySetResult(SharedThread.IsCurrent);
+            }
+            else if (name == "WriteQueuesAsync" && SharedThread.IsCurrent)
+            {
+                SharedThread.MarkLoop(false);
+                accepted = rig.SettleAsync(AcknowledgeType.Accept, held);
+                SharedThread.MarkLoop(true);
+            }
+        };
+
+        // A take that loads the queue, or that meets a commit of the keeper, is committed on the pool.
+        for (int i = 0; i < 100 && accepted is null; i++)
+        {
+            (await OnLoopAsync(() => rig.Queues.TakeAsync(take, Ct))).Dispose();
+        }
+
+        await accepted.ShouldNotBeNull();
+        (await secondWrite.Task).ShouldBe(stays);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Queues.Leading;
@@ -12,18 +13,21 @@ internal sealed class DecodedBatches(int decompressedBytesMax)
     private const int RecordsMin = 16;
 
     private readonly Lock _lock = new();
-    private readonly List<(QueuePartition Queue, DecodedBatch Batch)> _kept = [];
+
+    // The offsets are repeated here, so that a search touches no other memory.
+    private readonly List<(long First, long End, QueuePartition Queue, DecodedBatch Batch)> _kept = [];
     private long _bytes;
 
     public DecodedBatch? Find(QueuePartition queue, long offset)
     {
         lock (_lock)
         {
-            for (int i = _kept.Count - 1; i >= 0; i--)
+            ReadOnlySpan<(long First, long End, QueuePartition Queue, DecodedBatch Batch)> kept = CollectionsMarshal.AsSpan(_kept);
+            for (int i = kept.Length - 1; i >= 0; i--)
             {
-                if (_kept[i] is var (owner, batch) && owner == queue && batch.First <= offset && offset < batch.End)
+                if ((ulong)(offset - kept[i].First) < (ulong)(kept[i].End - kept[i].First) && kept[i].Queue == queue)
                 {
-                    return batch;
+                    return kept[i].Batch;
                 }
             }
             return null;
@@ -67,7 +71,7 @@ internal sealed class DecodedBatches(int decompressedBytesMax)
     {
         lock (_lock)
         {
-            _kept.Add((queue, batch));
+            _kept.Add((batch.First, batch.End, queue, batch));
             for (_bytes += batch.Bytes; _kept.Count > BatchesMax || (_bytes > BytesMax && _kept.Count > 1); _kept.RemoveAt(0))
             {
                 _bytes -= _kept[0].Batch.Bytes;

@@ -12,6 +12,10 @@ namespace StreamHouse.Broker.Queues.Leading;
 /// One take from one partition. It reads a batch first, and then takes offsets of that batch under the lock. So the response has a record for each
 /// taken offset. Due records come first, oldest first, and then the cursor moves.
 /// </summary>
+/// <remarks>
+/// If scattered due records take too long to read, the following takes continue that sweep to its end. Otherwise each would begin with the
+/// oldest again, and the newest would wait until the backlog is gone.
+/// </remarks>
 internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, TakeRoom room)
 {
     private const int ReadBytesMin = 4096;
@@ -31,6 +35,7 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
     private long _passed;
     private bool _isFresh;
     private bool _isDone;
+    private bool _sweeps;
 
     private TimeSpan LockTime => room.Terms.Lock ?? _rules.Lock;
 
@@ -49,7 +54,7 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
                 await SharedThread.LeaveAsync();
                 await reader.ReadAsync(queue, _at, ReadBytesMax / 16, IsolationLevel.ReadUncommitted, Hash);
             }
-            _at = 0;
+            ContinueSweep();
             while (GoesOn && FindWanted(began) is var (offset, count))
             {
                 _at = offset;
@@ -71,6 +76,7 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
                     await reader.ReadAsync(queue, offset, (int)Math.Clamp(bytes, ReadBytesMin, ReadBytesMax), _rules.Isolation, Visit);
                 }
             }
+            NoteSweep();
             room.HasPaused |= _passed >= PassedMax;
             return _batches.ToResult(queue.Writer.Partition, LockTime);
         }
@@ -136,8 +142,28 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
         using (queue.Enter())
         {
             Refresh();
-            room.IsComplete |= room.HasRecords && _state.Now.Monotonic - began > GatherMaxMs;
+            if (room.HasRecords && _state.Now.Monotonic - began > GatherMaxMs)
+            {
+                (room.IsComplete, _sweeps) = (true, true);
+            }
+
             return room.IsComplete ? null : queue.FindWanted(_at);
+        }
+    }
+
+    private void ContinueSweep()
+    {
+        _sweeps = queue.SweepAt > 0 && HasDueFrom(queue.SweepAt);
+        (_at, queue.SweepAt) = (_sweeps ? queue.SweepAt : 0, 0);
+    }
+
+    private void NoteSweep() => queue.SweepAt = _sweeps && HasDueFrom(_at) ? _at : 0;
+
+    private bool HasDueFrom(long offset)
+    {
+        using (queue.Enter())
+        {
+            return queue.FindWanted(offset) is { Count: not int.MaxValue };
         }
     }
 

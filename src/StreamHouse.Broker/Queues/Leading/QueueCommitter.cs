@@ -7,6 +7,7 @@ namespace StreamHouse.Broker.Queues.Leading;
 
 /// <summary>
 /// Stores the changes of all queues of a server. One transaction is in flight, and the partitions that wait meanwhile share the next.
+/// Small transactions begin and end on the event loop that has started the committer. Changes of threads would cost as much as their SQL.
 /// </summary>
 internal sealed class QueueCommitter(QueueServices services)
 {
@@ -47,7 +48,7 @@ internal sealed class QueueCommitter(QueueServices services)
             await Task.Yield();
         }
 
-        await services.Loops.RunOrFailAsync(BackgroundLoop.Queues, RunAsync, services.Loops.Latch.Fail);
+        await services.Loops.RunOrFailAsync(BackgroundLoop.Queues, RunAsync, services.Loops.Latch.Fail, mayStay: true);
     }
 
     private async Task RunAsync()
@@ -60,7 +61,13 @@ internal sealed class QueueCommitter(QueueServices services)
             // A partition that enlists again meanwhile comes after these, so no transaction has it twice.
             for (long bytes = 0; waiting > 0 && bytes < BytesMax; waiting--)
             {
-                if (Next() is var queue && queue.BeginWrite() is { } write)
+                QueuePartition queue = Next();
+                if (!queue.IsSmall || bytes > QueueReader.ShortBytesMax)
+                {
+                    await SharedThread.LeaveAsync();
+                }
+
+                if (queue.BeginWrite() is { } write)
                 {
                     queues.Add(queue);
                     writes.Add(write);

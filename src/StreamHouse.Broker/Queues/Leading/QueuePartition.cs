@@ -62,6 +62,9 @@ internal sealed partial class QueuePartition
     /// <summary>The size of a recent record, by which takes size their reads.</summary>
     public int RecordBytes { get; set; } = 128;
 
+    /// <summary>The offset at which the next take continues a sweep over due records, or 0. <see cref="Takes"/> guards it.</summary>
+    public long SweepAt { get; set; }
+
     public bool IsClosed => _isClosed;
 
     /// <summary>Whether even a walk over all ranges is short. This is an estimate, which needs no lock.</summary>

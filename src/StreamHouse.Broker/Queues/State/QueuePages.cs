@@ -166,7 +166,7 @@ internal sealed class QueuePages(FailureLatch latch)
         return changes;
     }
 
-    private static long DueOf(in QueueRange range) => range is { State: RangeState.Ready, Time: not 0 } ? range.Time : long.MaxValue;
+    private static long DueOf(in QueueRange range) => range.State == RangeState.Ready && range.Time != 0 ? range.Time : long.MaxValue;
 
     private static long ExpiryOf(in QueueRange range) => range.State == RangeState.Held ? range.Time : long.MaxValue;
 
@@ -185,7 +185,7 @@ internal sealed class QueuePages(FailureLatch latch)
     {
         Span<QueueRange> ranges = page.Span;
         (int kept, int kinds, long due, long expiry) = (0, 0, long.MaxValue, long.MaxValue);
-        foreach (QueueRange range in ranges)
+        foreach (ref readonly QueueRange range in ranges)
         {
             if (kept > 0 && ranges[kept - 1].IsContinuedBy(range))
             {
@@ -194,8 +194,8 @@ internal sealed class QueuePages(FailureLatch latch)
             }
             else if (range.State != RangeState.Finished)
             {
-                ranges[kept++] = range;
                 (kinds, due, expiry) = (kinds | range.Kinds, Math.Min(due, DueOf(range)), Math.Min(expiry, ExpiryOf(range)));
+                ranges[kept++] = range;
             }
         }
         page.Ranges.RemoveRange(kept, ranges.Length - kept);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace StreamHouse.Broker.Queues.State;
@@ -67,14 +68,18 @@ internal readonly record struct QueueRange(long First, int Count, RangeState Sta
     public bool HasKey => Key > NoKey;
 
     /// <summary>A bit for each of its kinds.</summary>
-    public int Kinds => (IsOpen && Key == UnknownKey ? Bit(RangeKind.Unhashed) : 0) | State switch
+    public int Kinds
     {
-        RangeState.Ready => Bit(RangeKind.Open) | (Time == 0 && !IsBlocked ? Bit(RangeKind.Takeable) : 0),
-        RangeState.Held => Bit(RangeKind.Open) | Bit(RangeKind.Held),
-        RangeState.Rejected => Bit(RangeKind.Open) | Bit(RangeKind.Rejected),
-        RangeState.Dead => Bit(RangeKind.Dead),
-        _ => 0,
-    };
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => (IsOpen && Key == UnknownKey ? Bit(RangeKind.Unhashed) : 0) | State switch
+        {
+            RangeState.Ready => Bit(RangeKind.Open) | (Time == 0 && !IsBlocked ? Bit(RangeKind.Takeable) : 0),
+            RangeState.Held => Bit(RangeKind.Open) | Bit(RangeKind.Held),
+            RangeState.Rejected => Bit(RangeKind.Open) | Bit(RangeKind.Rejected),
+            RangeState.Dead => Bit(RangeKind.Dead),
+            _ => 0,
+        };
+    }
 
     public static int Bit(RangeKind kind) => 1 << (int)kind;
 
@@ -90,7 +95,10 @@ internal readonly record struct QueueRange(long First, int Count, RangeState Sta
         ? new(First, Count, state) { Key = NoKey }
         : new(First, Count, state) { Deliveries = Deliveries, Key = Key, IsBlocked = IsBlocked };
 
-    public bool IsContinuedBy(in QueueRange next) => !HasKey && End == next.First && this == next with { First = First, Count = Count };
+    // Scheduled neighbours differ in their times, which is quick to see.
+    public bool IsContinuedBy(in QueueRange next) => Time == next.Time && End == next.First && IsLike(next);
+
+    private bool IsLike(in QueueRange other) => !HasKey && this == other with { First = First, Count = Count };
 }
 
 /// <summary>A moment on both clocks, in ms. Due times use the wall clock, and locks the monotonic one.</summary>

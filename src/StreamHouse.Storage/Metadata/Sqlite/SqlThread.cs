@@ -54,14 +54,15 @@ internal sealed class SqlThread
     }
 
     // Null if the channel is closed. A read wakes one of the channel's threads, whereas WaitToReadAsync would wake all.
+    // It waits for the channel itself. A task in between would wake it through the pool if the writer runs on an event loop.
     private SqlWork? WaitForWork()
     {
-        Task<SqlWork> read = _queue.ReadAsync().AsTask();
+        ValueTask<SqlWork> read = _queue.ReadAsync();
         if (!read.IsCompleted)
         {
             read.GetAwaiter().UnsafeOnCompleted(_arrived.Release);
             _arrived.Wait();
         }
-        return read.Exception is null ? read.Result : null;
+        return read.IsCompletedSuccessfully ? read.Result : null;
     }
 }
