@@ -30,6 +30,9 @@ public sealed record TakeRequest(string Group, IReadOnlyList<TopicPartition> Par
     /// <summary>Whether the client finds the leaders itself. Then only an API server forwards its takes. Settlements are always forwarded.</summary>
     public bool FindsLeaders { get; init; }
 
+    /// <summary>Whether <see cref="Partitions"/> are all of one topic. A wait then also covers those that are added meanwhile.</summary>
+    public bool FollowsTopic { get; init; }
+
     /// <summary>The memory budget for the result. Null for no limit.</summary>
     public IFetchBudget? Budget { get; init; }
 }

@@ -48,7 +48,8 @@ internal sealed partial class ProblemMiddleware(RequestDelegate next, ILoggerFac
         switch (exception)
         {
             case BrokerException broker:
-                if (HttpStatus.Of(broker.Code) >= StatusCodes.Status500InternalServerError)
+                // Each stop ends all waiting requests, which is no failure.
+                if (HttpStatus.Of(broker.Code) >= StatusCodes.Status500InternalServerError && broker.Code != BrokerErrorCode.ShuttingDown)
                 {
                     _log.RequestFailed(context.Request.Method, context.Request.Path, broker.Code, exception);
                 }

@@ -60,8 +60,14 @@ internal static partial class JsonBody
 
     private static string? UnknownField(JsonException error, JsonTypeInfo type)
     {
-        string name = error.Path is ['$', '.', .. string field] ? field : "";
-        return name.Length == 0 || name.AsSpan().ContainsAny('.', '[') || type.Properties.Any(p => p.Name == name)
+        // The path quotes a name with dots or blanks.
+        string name = error.Path switch
+        {
+            ['$', '.', .. string field] when !field.AsSpan().ContainsAny('.', '[') => field,
+            ['$', '[', '\'', .. string quoted, '\'', ']'] when !quoted.Contains('\'', StringComparison.Ordinal) => quoted,
+            _ => "",
+        };
+        return name.Length == 0 || type.Properties.Any(p => p.Name == name)
             ? null
             : $"'{name}' is unknown. The body has the fields {string.Join(", ", type.Properties.Select(p => p.Name))}.";
     }

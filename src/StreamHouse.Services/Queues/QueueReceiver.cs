@@ -47,8 +47,8 @@ internal sealed class QueueReceiver(IBroker broker, Caller caller, string group,
         long holder = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
         TopicPartition[] partitions = [.. Enumerable.Range(0, topic.Partitions).Select(number => new TopicPartition(topic.Id, number))];
         TakeTerms take = new(holder, terms.RecordsMax, caller.FitFetch(StoredBytesMax)) { Lock = terms.Lock };
-        using TakeResult result =
-            await TakeAsync(new(group, partitions, take, terms.Wait) { Settlements = receipts.Settlements, Budget = memory }, ct);
+        TakeRequest request = new(group, partitions, take, terms.Wait) { Settlements = receipts.Settlements, Budget = memory, FollowsTopic = true };
+        using TakeResult result = await TakeAsync(request, ct);
         Sink sink = new(group, holder, write);
         try
         {
@@ -98,7 +98,7 @@ internal sealed class QueueReceiver(IBroker broker, Caller caller, string group,
         }
         // A lasting error of one partition ends the wait. An empty response would hide it, and make the client spin.
         if (sink.Bytes == 0 && result.Partitions.FirstOrDefault(
-            p => p.Error != BrokerErrorCode.None && (result.Partitions.Count == topic.Partitions || !p.Error.IsRetriable())) is { } failed)
+            p => p.Error != BrokerErrorCode.None && (result.Partitions.Count >= topic.Partitions || !p.Error.IsRetriable())) is { } failed)
         {
             throw new BrokerException(failed.Error, failed.Message ?? $"Partition {failed.Partition.Partition} of '{topic.Name}' cannot be read.");
         }

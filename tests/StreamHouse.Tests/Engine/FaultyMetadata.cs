@@ -66,6 +66,9 @@ internal class FaultyMetadata : DispatchProxy
     /// <summary>Runs after each read of the cluster's changes, before the answer.</summary>
     public Func<Task>? AfterChanges { get; set; }
 
+    /// <summary>Sees each transaction of the queues' committer.</summary>
+    public Action<IReadOnlyList<QueueWrite>>? OnQueueWrites { get; set; }
+
     /// <summary>Number of requested commits.</summary>
     public List<ObjectCommit> Commits { get; } = [];
 
@@ -83,6 +86,10 @@ internal class FaultyMetadata : DispatchProxy
             return Failing.Task;
         }
         OnCall?.Invoke(targetMethod.Name);
+        if (args is [IReadOnlyList<QueueWrite> writes, ..])
+        {
+            OnQueueWrites?.Invoke(writes);
+        }
         if (Unavailable)
         {
             throw new MetadataUnavailableException("unavailable, says the test");

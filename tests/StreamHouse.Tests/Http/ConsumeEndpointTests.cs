@@ -84,6 +84,7 @@ public sealed class ConsumeEndpointTests : HttpApiTest
         await Eventually.TrueAsync(() => Broker.WaitingFetches == 1);
         await Server.StopAsync(Eventually.Limit);
         (await waiting).ShouldBeProblem(HttpStatusCode.ServiceUnavailable, BrokerErrorCode.ShuttingDown, "shutting down");
+        Server.Logs.All.ShouldBeEmpty();
     }
 
     [Fact]

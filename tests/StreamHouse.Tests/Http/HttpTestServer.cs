@@ -3,7 +3,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
@@ -28,7 +28,7 @@ internal sealed class HttpTestServer : IAsyncDisposable
         Metrics = new BrokerMetrics();
         _listener = new WebListener(
             new("HTTP", "--http-port", new(IPAddress.Loopback, 0), 1000),
-            NullLoggerFactory.Instance,
+            Logs,
             services =>
             {
                 services.AddSingleton(broker).AddSingleton<IMetricSource>(Metrics).AddSingleton(new FrontEndMetrics(Metrics.Meter)).AddSingleton(Identity);
@@ -42,6 +42,8 @@ internal sealed class HttpTestServer : IAsyncDisposable
                 app.MapGuides();
             });
     }
+
+    public LogLines Logs { get; } = new() { LevelMin = LogLevel.Warning };
 
     public BrokerMetrics Metrics { get; }
 

@@ -57,6 +57,7 @@ public sealed class QueueEndpointTests : HandlerRig
         [
             ("POST none/receive?wait=60s", 404, "no queue"), ("POST none/redrive", 404, "no queue"), ("DELETE none", 404, "no queue"),
             ("""POST none/reset {"to":"earliest"}""", 404, "no queue"), ("PUT /v1/topics/none/queues/q", 404, "does not exist"),
+            ("""PUT none {"streamhouse.order":"key"}""", 400, "'streamhouse.order' is unknown. The body has the fields settings."),
             ("""PUT none {"settings":{"streamhouse.ordre":"key"}}""", 400, "Did you mean 'streamhouse.order'?"),
             ("""PUT none {"settings":{"streams.num.standby.replicas":1}}""", 400, "Queues have no setting"),
             ("""PUT none {"settings":{"share.delivery.count.limit":1}}""", 400, "from 2 to 10"),
@@ -106,6 +107,21 @@ public sealed class QueueEndpointTests : HandlerRig
         await CallAsync("""PUT q {"settings":{"streamhouse.order":"key"}}""");
         await CallAsync("""PUT /v1/topics/second/queues/q {"settings":{"streamhouse.order":null,"streamhouse.delay.max.ms":null}}""", 201);
         (await CallAsync("""PUT q {"settings":{"streamhouse.ordre":null}}""", 400))["detail"]!.ToString().ShouldContain("Did you mean");
+    }
+
+    [Fact]
+    public async Task Waiting_receive_gets_the_records_of_a_new_partition()
+    {
+        await CallAsync("""PUT q {"settings":{"streamhouse.delay.max.ms":"7200000"}}""", 201);
+        await Producer.SendAsync("orders", new Order(1), deliverAt: Server.Clock.GetUtcNow().AddHours(1));
+        Task<JsonNode> waiting = CallAsync("POST q/receive?wait=60s");
+        await Eventually.TrueAsync(async () => (await Client.Queues.DescribeAsync("orders", "q", Ct)).Counts.Waiting == 1);
+
+        await CallAsync("""PATCH /v1/topics/orders {"partitions":3}""");
+        await CallAsync("""POST /v1/topics/orders/records {"records":[{"value":"new","partition":2}]}""");
+        Server.Clock.Advance(TimeSpan.FromSeconds(6));
+
+        (await waiting)["records"]!.AsArray().Select(r => $"{r!["partition"]} {r["value"]}").ShouldBe(["2 new"]);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using StreamHouse.Broker;
+using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Queues.Serving;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
@@ -65,6 +66,19 @@ public sealed class QueueEdgeTests
         (await q.TakeAsync(max: 1)).Select(d => d.Offset).ShouldBe([2]);
         (await q.TakeAsync()).Select(d => d.Offset).ShouldBe([3]);
         (await q.TakeAsync()).Select(d => d.Offset).ShouldBe([0]);
+    });
+
+    [Fact]
+    public void First_take_ends_the_following_of_a_source() => QueueRig.Run("", async q =>
+    {
+        List<QueueRow> written = [];
+        await q.SendAsync("a");
+        q.Engine.Metadata.OnQueueWrites = writes => written.AddRange(writes.Select(write => write.Row));
+
+        Delivery held = (await q.ExpectAsync("a"))[0];
+        written[^1].IsCopied.ShouldBeFalse();
+        await q.SettleAsync(Renew, held);
+        written[^1].IsCopied.ShouldBeTrue();
     });
 
     [Fact]

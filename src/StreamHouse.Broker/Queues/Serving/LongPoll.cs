@@ -158,7 +158,18 @@ internal sealed class LongPoll(QueueServices services, QueueRoutes routes, TakeR
 
         await SharedThread.LeaveAsync();
         await (_hasPaused ? Task.CompletedTask : AwaitReadyAsync(ct));
+        AddNewPartitions();
         return !ct.IsCancellationRequested;
+    }
+
+    private void AddNewPartitions()
+    {
+        int known = request.Partitions.Count;
+        if (request.FollowsTopic && services.Topics.Find(request.Partitions[0].Topic) is { } topic && topic.Partitions > known)
+        {
+            IEnumerable<TopicPartition> added = Enumerable.Range(known, topic.Partitions - known).Select(i => new TopicPartition(topic.Id, i));
+            request = request with { Partitions = [.. request.Partitions, .. added] };
+        }
     }
 
     private (ClusterNode?, IReadOnlyList<TopicPartition>)[] ByLeader() => forwards
