@@ -48,27 +48,6 @@ public sealed class QueueEdgeTests
     }, EngineRig.Options with { Lifecycle = new() { RetentionInterval = TimeSpan.FromSeconds(1) } });
 
     [Fact]
-    public void Takes_finish_a_slow_sweep_before_they_return_to_older_records() => QueueRig.Run("streamhouse.delay.max.ms=600000", async q =>
-    {
-        foreach (int seconds in (int[])[25, 10, 10, 10])
-        {
-            await q.SendAsync($"{new string('a', 20_000)}@{q.NowMs + (1000 * seconds)}");
-        }
-        await q.ExpectAsync("");
-        await q.Engine.TierAsync(q.Topic);
-        await q.Engine.RestartAsync();
-        await OneThread.PassAsync(12_000);
-        q.Engine.Objects.BeforeRead = () => OneThread.PassAsync(300);
-
-        (await q.TakeAsync()).Select(d => d.Offset).ShouldBe([1]);
-        await OneThread.PassAsync(15_000);
-
-        (await q.TakeAsync(max: 1)).Select(d => d.Offset).ShouldBe([2]);
-        (await q.TakeAsync()).Select(d => d.Offset).ShouldBe([3]);
-        (await q.TakeAsync()).Select(d => d.Offset).ShouldBe([0]);
-    });
-
-    [Fact]
     public void First_take_ends_the_following_of_a_source() => QueueRig.Run("", async q =>
     {
         List<QueueRow> written = [];

@@ -13,8 +13,8 @@ namespace StreamHouse.Broker.Queues.Leading;
 /// taken offset. Due records come first, oldest first, and then the cursor moves.
 /// </summary>
 /// <remarks>
-/// If scattered due records take too long to read, the following takes continue that sweep to its end. Otherwise each would begin with the
-/// oldest again, and the newest would wait until the backlog is gone.
+/// If scattered due records take too long to read, the following takes continue that sweep up to the present cursor. Otherwise each would begin
+/// with the oldest again, and the newest would wait until the backlog is gone.
 /// </remarks>
 internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, TakeRoom room)
 {
@@ -32,10 +32,11 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
     private readonly List<TakenRange> _held = new(1);
     private QueueRules _rules = queue.State.Rules;
     private long _at;
+    private long _sweptTo;
+    private long _sweepEnd;
     private long _passed;
     private bool _isFresh;
     private bool _isDone;
-    private bool _sweeps;
 
     private TimeSpan LockTime => room.Terms.Lock ?? _rules.Lock;
 
@@ -54,7 +55,10 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
                 await SharedThread.LeaveAsync();
                 await reader.ReadAsync(queue, _at, ReadBytesMax / 16, IsolationLevel.ReadUncommitted, Hash);
             }
-            ContinueSweep();
+
+            // A failed read ends the sweep, so that it holds up no older records.
+            (_at, _sweepEnd) = queue.Sweep;
+            (_sweptTo, queue.Sweep) = (_at, default);
             while (GoesOn && FindWanted(began) is var (offset, count))
             {
                 _at = offset;
@@ -76,7 +80,7 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
                     await reader.ReadAsync(queue, offset, (int)Math.Clamp(bytes, ReadBytesMin, ReadBytesMax), _rules.Isolation, Visit);
                 }
             }
-            NoteSweep();
+            queue.Sweep = _sweepEnd > 0 ? new(_sweptTo, _sweepEnd) : default;
             room.HasPaused |= _passed >= PassedMax;
             return _batches.ToResult(queue.Writer.Partition, LockTime);
         }
@@ -142,28 +146,22 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
         using (queue.Enter())
         {
             Refresh();
+            if (_sweepEnd > 0 && !queue.HasDue(_at, _sweepEnd))
+            {
+                // Older records may be due by now. They come before new ones, but cannot follow others in one response.
+                (_at, _sweepEnd) = (0, 0);
+                if (!_batches.IsEmpty)
+                {
+                    return null;
+                }
+            }
+
             if (room.HasRecords && _state.Now.Monotonic - began > GatherMaxMs)
             {
-                (room.IsComplete, _sweeps) = (true, true);
+                (room.IsComplete, _sweepEnd) = (true, _sweepEnd > 0 ? _sweepEnd : _state.Cursor);
             }
 
             return room.IsComplete ? null : queue.FindWanted(_at);
-        }
-    }
-
-    private void ContinueSweep()
-    {
-        _sweeps = queue.SweepAt > 0 && HasDueFrom(queue.SweepAt);
-        (_at, queue.SweepAt) = (_sweeps ? queue.SweepAt : 0, 0);
-    }
-
-    private void NoteSweep() => queue.SweepAt = _sweeps && HasDueFrom(_at) ? _at : 0;
-
-    private bool HasDueFrom(long offset)
-    {
-        using (queue.Enter())
-        {
-            return queue.FindWanted(offset) is { Count: not int.MaxValue };
         }
     }
 
@@ -267,7 +265,7 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
             }
             range = range.Within(range.First, range.First + (allowed - taken));
             _held.Add(_state.Hold(range, room.Terms.Holder, (int)LockTime.TotalMilliseconds));
-            taken += range.Count;
+            (taken, _sweptTo) = (taken + range.Count, range.End);
             room.HasRecords = true;
         }
         room.Records -= taken;

@@ -62,8 +62,8 @@ internal sealed partial class QueuePartition
     /// <summary>The size of a recent record, by which takes size their reads.</summary>
     public int RecordBytes { get; set; } = 128;
 
-    /// <summary>The offset at which the next take continues a sweep over due records, or 0. <see cref="Takes"/> guards it.</summary>
-    public long SweepAt { get; set; }
+    /// <summary>The rest of a sweep over due records, which the next take continues. <see cref="Takes"/> guards it.</summary>
+    public (long First, long End) Sweep { get; set; }
 
     public bool IsClosed => _isClosed;
 
@@ -100,6 +100,9 @@ internal sealed partial class QueuePartition
         : State.Pages.Find(RangeKind.Takeable, from, _visibleEnd) is { } due ? (due.First, due.Count)
         : State.Cursor >= from && State.Cursor < _visibleEnd && !IsFull ? (State.Cursor, int.MaxValue)
         : null;
+
+    /// <summary>Whether records are due between two offsets, even if no lock is free. Call it after <see cref="Refresh"/>.</summary>
+    public bool HasDue(long first, long end) => State.Pages.Find(RangeKind.Takeable, first, Math.Min(end, _visibleEnd)) is not null;
 
     /// <summary>Returns the commit of the present state, which <see cref="Flush"/> starts. Call it within <see cref="Enter"/>.</summary>
     public Task<BrokerException?> Commit()

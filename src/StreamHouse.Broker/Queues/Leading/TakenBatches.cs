@@ -16,6 +16,8 @@ internal sealed class TakenBatches
     private int _length;
     private int _between;
 
+    public bool IsEmpty => _length == 0;
+
     /// <summary>The bytes that the next batch brings along.</summary>
     public int Between => _between <= BetweenBytesMax ? _between : 0;
 

@@ -63,6 +63,13 @@ internal sealed class SqlThread
             read.GetAwaiter().UnsafeOnCompleted(_arrived.Release);
             _arrived.Wait();
         }
-        return read.IsCompletedSuccessfully ? read.Result : null;
+        if (read.IsCompletedSuccessfully)
+        {
+            return read.Result;
+        }
+
+        // Otherwise the runtime would report the end of the channel as an unobserved exception.
+        _ = read.AsTask().Exception;
+        return null;
     }
 }
