@@ -57,7 +57,9 @@ internal sealed class SqlThread
     // It waits for the channel itself. A task in between would wake it through the pool if the writer runs on an event loop.
     private SqlWork? WaitForWork()
     {
+#pragma warning disable CA2012 // The thread waits for the completion, and then takes the outcome once.
         ValueTask<SqlWork> read = _queue.ReadAsync();
+#pragma warning restore CA2012
         if (!read.IsCompleted)
         {
             read.GetAwaiter().UnsafeOnCompleted(_arrived.Release);
