@@ -53,6 +53,7 @@ internal static class QueueSql
         return new QueueLoad(found, pages, session.Scalar("SELECT version FROM membership")!.Value);
     }
 
+    /// <summary>The rows of a deleted topic stay for a while. They take no write, because its leader may not know of the deletion yet.</summary>
     public static bool[] Write(SqlSession session, IReadOnlyList<QueueWrite> writes)
     {
         int[] order =
@@ -65,7 +66,7 @@ internal static class QueueSql
             UPDATE queue_partitions SET version = version + 1, epoch = @epoch, cursor_offset = @cursor, start_offset = @start,
                    ready = @ready, held = @held, waiting = @waiting, rejected = @rejected, dead = @dead, expired = @expired, is_full = @full,
                    copied = CASE WHEN @held > 0 AND @copied = 0 THEN 0 ELSE copied END
-             WHERE {OnePartition} AND version = @version
+             WHERE {OnePartition} AND version = @version AND EXISTS (SELECT 1 FROM topics t WHERE t.id = @topic AND t.deleted_at IS NULL)
             """,
             order,
             [

@@ -34,6 +34,9 @@ public sealed class MixedScenarioTests
     public void A_queue_follows_its_source_after_a_failback_although_old_locks_end() => SharedRuns.ShouldHold("mixed", 120100500);
 
     [Fact]
+    public void A_leader_that_has_missed_a_topics_deletion_confirms_no_accept() => SharedRuns.ShouldHold("mixed", 122101041);
+
+    [Fact]
     public void The_table_counts_the_runs_in_which_both_features_acted()
     {
         PairTable table = new();

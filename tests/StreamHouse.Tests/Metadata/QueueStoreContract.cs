@@ -32,6 +32,17 @@ public abstract class QueueStoreContract : MetadataStoreContract
     }
 
     [Fact]
+    public async Task Queue_of_a_deleted_topic_takes_no_write()
+    {
+        TopicId topic = await CreateAsync();
+        QueueRow row = (await LoadAsync(topic, 0)).Row;
+
+        await Store.DeleteTopicAsync(topic, Ct);
+
+        (await Store.WriteQueuesAsync([new(row with { Cursor = 600 }, [new(0, [1])])], Ct)).ShouldBe([false]);
+    }
+
+    [Fact]
     public async Task Added_partition_starts_at_zero_unless_the_queue_is_deleted()
     {
         TopicId topic = await CreateAsync();
