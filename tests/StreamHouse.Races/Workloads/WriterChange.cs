@@ -18,7 +18,7 @@ internal static class WriterChange
         Stop hasSent = new("ReplyQueue.Answered");
         Stop first = new("ReplyQueue.TryTake", after: hasSent);
         Stop second = new("KafkaConnection.NoteActivity", after: first);
-        Stop firstHasLeft = new("KafkaConnection.ReceiveAsync", after: second);
+        Stop firstHasLeft = new("KafkaConnection.ReadAsync", after: second);
         hasSent.Continue();
         firstHasLeft.Continue();
         Stop[] stops = [sync, hasSent, first, second, firstHasLeft];
