@@ -35,4 +35,4 @@ await_end workers
 ctl "$survivor" queue describe jobs workers
 
 say "Auditing the workers' journal and the dead letters"
-/usr/bin/python3 demo/workers.py audit "$(address "$survivor" http)" "$folder/journal"
+/usr/bin/python3 demo/workers.py audit "$servers" "$folder/journal"

@@ -2,7 +2,7 @@
 
 workers.py send KAFKA
 workers.py work URL,URL,... JOURNAL
-workers.py audit URL JOURNAL
+workers.py audit URL,URL,... JOURNAL
 """
 
 import http.client
@@ -90,10 +90,11 @@ def supervise(servers: list[str], journal: str) -> None:
     sys.exit("The queue does not become empty.")
 
 
-def audit(server: str, journal: str) -> None:
+def audit(servers: list[str], journal: str) -> None:
+    """It needs all servers, because only its leader serves the partition of the letters."""
     notes = [line.split() for line in Path(journal).read_text().splitlines()]
-    letters = {letter["value"] for letter in ask([server], "topics/jobs.dead/partitions/0/records")["records"]}
-    queue = ask([server], QUEUE)
+    letters = {letter["value"] for letter in ask(servers, "topics/jobs.dead/partitions/0/records")["records"]}
+    queue = ask(servers, QUEUE)
     deliveries = Counter((job, count) for event, job, count in notes if event == "began")
     last = {job: count for event, job, count in notes if event == "began"}
     finished = {job for event, job, count in notes if event == "worked" and count == last[job]}
@@ -127,7 +128,7 @@ if __name__ == "__main__":
             send(address)
         case ["work", addresses, file]:
             supervise(addresses.split(","), file)
-        case ["audit", address, file]:
-            audit(address, file)
+        case ["audit", addresses, file]:
+            audit(addresses.split(","), file)
         case _:
             sys.exit(__doc__)
