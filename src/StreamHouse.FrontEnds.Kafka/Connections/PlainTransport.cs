@@ -37,6 +37,8 @@ internal sealed class PlainTransport(PolledSocket socket) : Transport
         return sent == piece.Count ? ValueTask.CompletedTask : SendManyAsync(pieces, Math.Max(0, sent));
     }
 
+    public override bool TryExpectRequest(Action prepare) => socket.TryExpectRequest(prepare);
+
     public override void StopReceiving() => socket.StopReceiving();
 
     public override ValueTask<int> ReceiveLateAsync(Memory<byte> buffer) => socket.ReceiveLateAsync(buffer);

@@ -76,6 +76,7 @@ internal sealed class ReplyWriter
     private async Task WriteAsync()
     {
         PendingReply? last = null;
+        bool wasLong = false;
         while (true)
         {
             // All producers wait for the node log's thread. So it makes one send of brief responses, and no more.
@@ -86,7 +87,10 @@ internal sealed class ReplyWriter
             if (!TryCollect())
             {
                 // Another thread may send from here on.
-                last?.Prepare();
+                if (last is not null && !(wasLong && TryExpectRequest(last)))
+                {
+                    Prepare(last);
+                }
                 return;
             }
             try
@@ -124,9 +128,25 @@ internal sealed class ReplyWriter
             Volatile.Write(ref _sendingSince, 0);
             Volatile.Write(ref _startedAt, 0);
             _connection.NoteActivity();
+            wasLong = _output.Bytes >= BytesPerSend;
             _output.Clear();
             last = IsOpen ? _sending[^1] : null;
             ReleaseSent();
+        }
+    }
+
+    // A client that gets a long response has a backlog, so it soon asks again.
+    private bool TryExpectRequest(PendingReply last) => _transport.TryExpectRequest(() => Prepare(last));
+
+    private void Prepare(PendingReply last)
+    {
+        try
+        {
+            last.Prepare();
+        }
+        catch (Exception e)
+        {
+            _services.Log.Failed(e, _connection.Client.Remote);
         }
     }
 

@@ -31,6 +31,11 @@ internal abstract class Transport : IDisposable
     /// <summary>Sends all bytes of <paramref name="pieces"/> in order.</summary>
     public abstract ValueTask SendAsync(ReplyBuffer pieces);
 
+    /// <summary>Hands the connection to a thread that prepares for the next request, and waits for it.</summary>
+    /// <param name="prepare">Must not throw.</param>
+    /// <returns>False if there is no such thread. The caller then prepares.</returns>
+    public virtual bool TryExpectRequest(Action prepare) => false;
+
     /// <summary>Stops receiving. A pending receive returns 0.</summary>
     public abstract void StopReceiving();
 

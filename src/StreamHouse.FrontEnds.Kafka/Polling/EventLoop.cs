@@ -49,6 +49,9 @@ internal sealed class EventLoop : IDisposable
         _thread.UnsafeStart();
     }
 
+    /// <summary>The thread for one of the loop's connections that gets long responses.</summary>
+    public BulkThread Bulk { get; } = new();
+
     /// <summary>Whether the current thread belongs to an event loop.</summary>
     public static bool IsCurrent => _current is not null;
 

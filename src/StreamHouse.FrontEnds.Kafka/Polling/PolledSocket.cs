@@ -7,6 +7,9 @@ namespace StreamHouse.FrontEnds.Kafka.Polling;
 /// </summary>
 internal sealed class PolledSocket : IDisposable
 {
+    // How long a bulk thread waits for its client. Then the event loop takes over again.
+    private static readonly TimeSpan BulkWaitMax = TimeSpan.FromMilliseconds(5);
+
     private readonly Socket _socket;
     private readonly SafeSocketHandle _handle;
     private readonly EventLoop _loop;
@@ -45,9 +48,24 @@ internal sealed class PolledSocket : IDisposable
     /// <returns>Zero.</returns>
     public ValueTask<int> WaitReadableOnPoolAsync() => WaitAsync(_readable, onPool: true);
 
-    /// <summary>Completes when there may be room to send. Resumes on the pool.</summary>
+    /// <summary>Completes when there may be room to send. Resumes on the pool. A bulk thread first waits for a moment itself.</summary>
     /// <returns>Zero.</returns>
-    public ValueTask<int> WaitWritableOnPoolAsync() => WaitAsync(_writable, onPool: true);
+    public ValueTask<int> WaitWritableOnPoolAsync() =>
+        BulkThread.IsCurrent && WaitHere(SelectMode.SelectWrite) ? new ValueTask<int>(0) : WaitAsync(_writable, onPool: true);
+
+    /// <summary>Lets the loop's bulk thread prepare for the client's next request, wait a moment for it, and resume the receiver.</summary>
+    /// <param name="prepare">Must not throw.</param>
+    /// <returns>False if the bulk thread has other work.</returns>
+    public bool TryExpectRequest(Action prepare) => _loop.Bulk.TryRun(() =>
+    {
+        // A request that began on another thread would repeat the preparation.
+        bool isClaimed = _readable.TryClaim();
+        prepare();
+        if (isClaimed)
+        {
+            _readable.EndClaim(WaitHere(SelectMode.SelectRead));
+        }
+    });
 
     /// <summary>Receives the available data without waiting.</summary>
     /// <returns>Number of bytes; 0 if the client will send no more; negative if no data is available.</returns>
@@ -129,6 +147,19 @@ internal sealed class PolledSocket : IDisposable
         else if ((events & SocketCalls.Readable) != 0)
         {
             _readable.Signal(mayRun: true);
+        }
+    }
+
+    private bool WaitHere(SelectMode direction)
+    {
+        try
+        {
+            return _socket.Poll(BulkWaitMax, direction);
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // The next attempt reports it.
+            return true;
         }
     }
 

@@ -11,6 +11,7 @@ internal sealed class Readiness : IValueTaskSource<int>, IThreadPoolWorkItem
     private const int Unknown = 0;
     private const int Worthwhile = 1;
     private const int Awaited = 2;
+    private const int Claimed = 3;
 
     private ManualResetValueTaskSourceCore<int> _wait;
     private int _state;
@@ -56,6 +57,20 @@ internal sealed class Readiness : IValueTaskSource<int>, IThreadPoolWorkItem
         else
         {
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        }
+    }
+
+    /// <summary>Takes over the duty to resume the waiting user. Call <see cref="EndClaim"/> soon, because no signal resumes it meanwhile.</summary>
+    /// <returns>False if no user waits.</returns>
+    public bool TryClaim() => Interlocked.CompareExchange(ref _state, Claimed, Awaited) == Awaited;
+
+    /// <summary>Resumes the user on this thread if an attempt is worthwhile, or a signal has come. Otherwise the user waits on.</summary>
+    public void EndClaim(bool isWorthwhile)
+    {
+        if (isWorthwhile || Interlocked.CompareExchange(ref _state, Awaited, Claimed) != Claimed)
+        {
+            Set();
+            _wait.SetResult(0);
         }
     }
 

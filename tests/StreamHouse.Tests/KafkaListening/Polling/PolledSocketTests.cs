@@ -156,6 +156,52 @@ public sealed class PolledSocketTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Request_that_comes_during_the_preparation_is_received_after_it_by_the_bulk_thread()
+    {
+        (Socket client, PolledSocket server) = await ConnectAsync();
+        using Socket _ = client;
+        using PolledSocket __ = server;
+        Task<(string, bool)> received = ReceiveOnceAsync(server);
+        await PassEarlierEventsAsync();
+        bool wasEarly = true;
+
+        server.TryExpectRequest(() =>
+        {
+            client.Send("next"u8);
+            PassEarlierEventsAsync().Wait(Ct);
+            wasEarly = received.IsCompleted;
+        }).ShouldBeTrue();
+
+        ((await Soon(received)), wasEarly).ShouldBe((("next", false), false));
+    }
+
+    [Fact]
+    public async Task Bulk_thread_gives_a_silent_client_back_to_the_loop()
+    {
+        (Socket client, PolledSocket server) = await ConnectAsync();
+        using Socket _ = client;
+        using PolledSocket __ = server;
+        Task<(string, bool)> received = ReceiveOnceAsync(server);
+
+        server.TryExpectRequest(() => { }).ShouldBeTrue();
+        await Eventually.TrueAsync(() => _loop.Bulk.TryRun(() => client.Send("late"u8)));
+
+        (await Soon(received)).ShouldBe(("late", true));
+    }
+
+    [Fact]
+    public async Task Closing_ends_a_wait_of_the_bulk_thread()
+    {
+        (Socket client, PolledSocket server) = await ConnectAsync();
+        using Socket _ = client;
+        Task<(string, bool)> received = ReceiveOnceAsync(server);
+
+        server.TryExpectRequest(server.Dispose).ShouldBeTrue();
+
+        await Should.ThrowAsync<ObjectDisposedException>(() => Soon(received));
+    }
+
+    [Fact]
     public async Task Sockets_that_take_the_numbers_of_closed_ones_get_their_own_bytes()
     {
         for (int round = 0; round < 50; round++)

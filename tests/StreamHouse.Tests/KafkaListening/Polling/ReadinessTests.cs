@@ -85,6 +85,40 @@ public sealed class ReadinessTests
         }
     }
 
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public async Task Claimed_wait_ends_once_and_on_the_thread_of_the_claim(bool isSignalled, bool isWorthwhile)
+    {
+        Task<Thread> after = WaitAsync(onPool: true);
+        _readiness.TryClaim().ShouldBeTrue();
+        if (isSignalled)
+        {
+            Tell(mayRun: true);
+        }
+        after.IsCompleted.ShouldBeFalse();
+
+        Thread claimer = new(() => _readiness.EndClaim(isWorthwhile));
+        claimer.Start();
+
+        (await after.WaitAsync(Eventually.Limit, TestContext.Current.CancellationToken)).ShouldBeSameAs(claimer);
+    }
+
+    [Fact]
+    public async Task Claim_needs_a_waiting_user_and_gives_it_back_if_nothing_has_come()
+    {
+        _readiness.TryClaim().ShouldBeFalse();
+        Task<Thread> after = WaitAsync(onPool: false);
+        (_readiness.TryClaim(), _readiness.TryClaim()).ShouldBe((true, false));
+
+        _readiness.EndClaim(isWorthwhile: false);
+
+        after.IsCompleted.ShouldBeFalse();
+        Thread teller = Tell(mayRun: true);
+        (await after).ShouldBeSameAs(teller);
+    }
+
     private async Task<Thread> WaitAsync(bool onPool)
     {
         (await _readiness.WaitAsync(onPool).ConfigureAwait(false)).ShouldBe(0);
