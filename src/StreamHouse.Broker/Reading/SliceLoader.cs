@@ -14,6 +14,9 @@ internal sealed class SliceLoader(ManifestCache manifest, SegmentCache blocks)
     // Fewer partitions gain little from a shared query.
     private const int SharedListMin = 4;
 
+    // These load while a response is sent, for all its partitions. Otherwise the disk would idle, and then begin with one partition's far blocks.
+    private const int NearBlocks = 2;
+
     /// <summary>The number of rounds that <see cref="Load"/> looks ahead.</summary>
     public int Rounds => Math.Max(1, blocks.ReadAheadMax);
 
@@ -83,10 +86,7 @@ internal sealed class SliceLoader(ManifestCache manifest, SegmentCache blocks)
         if (fetch.Next is NextBlocks next)
         {
             next.Follow(manifest, bytesMax, slices);
-            if (loadsNow || !blocks.IsLocal)
-            {
-                next.Load();
-            }
+            next.Load(loadsNow || !blocks.IsLocal ? int.MaxValue : NearBlocks);
         }
     }
 }

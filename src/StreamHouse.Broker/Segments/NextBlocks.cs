@@ -30,11 +30,12 @@ internal sealed class NextBlocks(SegmentCache cache, SegmentRow row, long from, 
     public void Follow(ManifestCache manifest, int bytesMax, int slices) =>
         (_manifest, _bytesMax, _smallSlicesMax) = (manifest, bytesMax, IsScattered ? 0 : slices);
 
-    /// <summary>Starts to load the next blocks.</summary>
-    public void Load()
+    /// <summary>Starts to load the next blocks, but no more than the cache reads ahead.</summary>
+    public void Load(int blocksMax = int.MaxValue)
     {
-        cache.ReadAhead(cache.SourceOf(row, IsScattered), row.Position, from, row.Position + stop.Position - 1, row.Position + row.Length);
-        long left = ((long)cache.ReadAheadMax * cache.BlockBytes) - (row.Length - stop.Position);
+        int blocks = Math.Min(blocksMax, cache.ReadAheadMax);
+        cache.ReadAhead(cache.SourceOf(row, IsScattered), row.Position, from, row.Position + stop.Position - 1, row.Position + row.Length, blocks);
+        long left = ((long)blocks * cache.BlockBytes) - (row.Length - stop.Position);
         SegmentRow last = row;
         for (int slices = 0; left > 0 && FindAfter(last, slices) is { } next && cache.TryReadAhead(next, left, IsScattered); slices++)
         {

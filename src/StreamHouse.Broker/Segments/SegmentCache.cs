@@ -3,6 +3,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Threading;
 
 namespace StreamHouse.Broker.Segments;
 
@@ -162,7 +163,7 @@ public sealed class SegmentCache : IDisposable
     /// Notes that a reader passed through an object up to <paramref name="position"/> and will continue towards <paramref name="end"/>.
     /// It reads ahead if the reader is sequential: the previous block is still cached, or the reader started at <paramref name="begin"/>.
     /// </summary>
-    internal void ReadAhead(in SegmentSource source, long begin, long from, long position, long end)
+    internal void ReadAhead(in SegmentSource source, long begin, long from, long position, long end, int blocks)
     {
         lock (_lock)
         {
@@ -172,7 +173,7 @@ public sealed class SegmentCache : IDisposable
                 return;
             }
         }
-        for (int i = 1; i <= _readAheadMax; i++)
+        for (int i = 1; i <= blocks; i++)
         {
             long start = StartOf(source, position) + ((long)i * BlockBytesOf(source));
             if (start >= end || !TryReadAhead(source, start))
@@ -339,7 +340,7 @@ public sealed class SegmentCache : IDisposable
             try
             {
                 bool isFree = _store.IsCached(block.Source.Key, block.Start, block.Length);
-                int read = await _store.ReadAsync(block.Source.Key, block.Start, buffer.Memory[..block.Length], _stopping.Token);
+                int read = await BeginRead(block, buffer);
                 if (!isFree && block.Source.Payer is { } topic)
                 {
                     _metrics.Usage.CountGet(topic);
@@ -369,6 +370,12 @@ public sealed class SegmentCache : IDisposable
             next = Finish(block, buffer, failure);
             block.SignalLoaded();
         }
+    }
+
+    private Task<int> BeginRead(SegmentBlock block, SharedBuffer buffer)
+    {
+        using BriefCaller brief = BriefCaller.Begin();
+        return _store.ReadAsync(block.Source.Key, block.Start, buffer.Memory[..block.Length], _stopping.Token);
     }
 
     private SegmentBlock? Finish(SegmentBlock block, SharedBuffer buffer, BrokerException? failure)

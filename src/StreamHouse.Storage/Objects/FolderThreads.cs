@@ -70,7 +70,8 @@ internal sealed class FolderThreads : IDisposable
 
     private sealed class Call<T>(Func<T> work, CancellationToken ct) : Call
     {
-        private readonly TaskCompletionSource<T> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource<T> _done =
+            new(BriefCaller.IsCurrent ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously);
 
         public Task<T> Task => _done.Task;
 

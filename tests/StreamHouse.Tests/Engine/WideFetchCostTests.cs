@@ -64,6 +64,33 @@ public sealed class WideFetchCostTests
     });
 
     [Fact]
+    public void Near_blocks_of_all_partitions_load_while_a_response_is_sent_and_far_ones_after_it() => OneThread.Simulate(async () =>
+    {
+        await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with
+        {
+            Tail = new() { RetainedBytesMax = 0 },
+            SegmentCache = new() { BytesMax = 64 * BlockBytes, BlockBytes = BlockBytes },
+        });
+        rig.Objects.Stored.IsLocal = true;
+        TopicDescription topic = await rig.CreateTopicAsync(partitions: 3);
+        for (int i = 0; i < 500; i++)
+        {
+            await WriteAsync(rig, topic, 1000);
+        }
+        await rig.TierAsync(topic, 2);
+        int before = rig.Objects.Stored.Reads;
+
+        FetchPartition[] wanted = [.. Enumerable.Range(0, 3).Select(p => new FetchPartition(new(topic.Id, p), 0, 2000))];
+        FetchResult result = await rig.Broker.Partitions.FetchAsync(new FetchRequest(wanted, 1, 50 << 20, TimeSpan.Zero), default);
+        await Task.Delay(TimeSpan.FromMilliseconds(10), OneThread.Clock!);
+        int whileSent = rig.Objects.Stored.Reads - before;
+        result.Dispose();
+        await Task.Delay(TimeSpan.FromMilliseconds(10), OneThread.Clock!);
+
+        (whileSent, rig.Objects.Stored.Reads - before).ShouldBe((3 * 3, 3 * 5));
+    });
+
+    [Fact]
     public void Small_wide_responses_from_the_tail_hold_little_more_than_their_size() => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync();
