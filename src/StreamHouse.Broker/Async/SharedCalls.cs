@@ -12,6 +12,9 @@ internal sealed class SharedCalls<TRequest, TResult>(Func<IReadOnlyList<TRequest
     private readonly List<(TRequest Request, TaskCompletionSource<TResult> Result)> _waiting = [];
     private bool _isCalling;
 
+    /// <summary>Runs before each call. Requests that arrive meanwhile still join that call. Its exception fails them all.</summary>
+    public Func<Task> Prepare { get; init; } = static () => Task.CompletedTask;
+
     public Task<TResult> AddAsync(TRequest request)
     {
         TaskCompletionSource<TResult> result = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -31,10 +34,14 @@ internal sealed class SharedCalls<TRequest, TResult>(Func<IReadOnlyList<TRequest
     private async Task CallAllAsync()
     {
         await SharedThread.LeaveAsync();
-        while (Take() is { Count: > 0 } taken)
+        while (HasWaiting())
         {
+            Task prepared = Prepare();
+            await prepared.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            List<(TRequest Request, TaskCompletionSource<TResult> Result)> taken = Take();
             try
             {
+                await prepared;
                 IReadOnlyList<TResult> results = await call(taken.ConvertAll(t => t.Request));
                 for (int i = 0; i < taken.Count; i++)
                 {
@@ -48,13 +55,20 @@ internal sealed class SharedCalls<TRequest, TResult>(Func<IReadOnlyList<TRequest
         }
     }
 
+    private bool HasWaiting()
+    {
+        lock (_lock)
+        {
+            return _isCalling = _waiting.Count > 0;
+        }
+    }
+
     private List<(TRequest Request, TaskCompletionSource<TResult> Result)> Take()
     {
         lock (_lock)
         {
             var taken = _waiting.GetRange(0, Math.Min(_waiting.Count, RequestsMax));
             _waiting.RemoveRange(0, taken.Count);
-            _isCalling = taken.Count > 0;
             return taken;
         }
     }

@@ -16,6 +16,25 @@ public class AsyncTests
     }
 
     [Fact]
+    public async Task Requests_during_the_preparation_share_the_call_or_its_failure()
+    {
+        TaskCompletionSource prepared = new();
+        SharedCalls<int, string> calls = new(async requests => [.. requests.Select(_ => string.Join(' ', requests))]) { Prepare = () => prepared.Task };
+        Task<string>[] refused = [calls.AddAsync(1), calls.AddAsync(2)];
+        (TaskCompletionSource failing, prepared) = (prepared, new());
+        failing.SetException(new IOException("The database does not respond."));
+        foreach (Task<string> request in refused)
+        {
+            await Should.ThrowAsync<IOException>(request.WaitAsync(Eventually.Limit));
+        }
+
+        Task<string[]> joined = Task.WhenAll(calls.AddAsync(3), calls.AddAsync(4));
+        prepared.SetResult();
+
+        (await joined.WaitAsync(Eventually.Limit)).ShouldBe(["3 4", "3 4"]);
+    }
+
+    [Fact]
     public async Task A_signal_wakes_its_waiter_before_the_time_is_up()
     {
         AsyncSignal signal = new(TimeProvider.System);
