@@ -23,6 +23,7 @@ internal sealed class PeerLink : IPeerLink
     private Task _running = Task.CompletedTask;
     private bool _hasRehearsed;
     private bool _wasPlainRefused;
+    private bool _wasGrpcAccepted;
     private int _failures;
 
     public PeerLink(EndPoint address, Lane lane, Greeting greeting, ITransportEvents events) =>
@@ -143,6 +144,13 @@ internal sealed class PeerLink : IPeerLink
         {
             return;
         }
+
+        // The reason for the refusal may have ended between the two attempts, as it often does while nodes start.
+        if (Access?.PlainHost is not null && !_wasGrpcAccepted)
+        {
+            (_wasGrpcAccepted, _failures) = (true, 0);
+            return;
+        }
         session.CancelAfter(Timeout.InfiniteTimeSpan);
         Open(connection, frame =>
         {
@@ -159,7 +167,7 @@ internal sealed class PeerLink : IPeerLink
 
     private void Open(PeerConnection connection, Func<ReadOnlyMemory<byte>, ValueTask> send)
     {
-        _failures = 0;
+        (_wasGrpcAccepted, _failures) = (false, 0);
         if (_lane == Lane.Bulk && !_hasRehearsed)
         {
             // The first broken stream costs about 100 ms of JIT compilation. Break one now, so that the first election does not pay for it.
