@@ -108,8 +108,10 @@ internal sealed class QuorumHosting(Surroundings host, DataFolder? folder, Liste
         host.Node?.UseTails(new RaftTails(replicas));
         return replicas;
 
-        IRaftLog OpenLog() => host.Node?.Files is FolderObjectStore copies
-            ? new PacingLog(new FileLog(options.Path, fileBytes), copies.Turns)
-            : new FileLog(options.Path, fileBytes);
+        IRaftLog OpenLog()
+        {
+            FileLog log = new(options.Path, fileBytes) { HasVerifiedEntries = true };
+            return host.Node?.Files is FolderObjectStore copies ? new PacingLog(log, copies.Turns) : log;
+        }
     }
 }

@@ -40,6 +40,12 @@ public sealed class FileLog : IRaftLog
         (_folder, _fileBytes) = (Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder)), fileBytes);
     }
 
+    /// <summary>Whether each entry comes with its right checksum, as those of a host do. The log then does not read large ones to compute its own.</summary>
+    internal bool HasVerifiedEntries
+    {
+        init => _body.HasVerifiedEntries = value;
+    }
+
     /// <inheritdoc/>
     public IReadOnlyCollection<StoredGroup> Recover()
     {
@@ -173,7 +179,7 @@ public sealed class FileLog : IRaftLog
         {
             if (last.Unproven is { } frame)
             {
-                file.Append(frame.Body);
+                file.Append(FrameHeader.Checksum(frame.Body), frame.Body);
             }
             file.MarkEnd();
             file.Sync();

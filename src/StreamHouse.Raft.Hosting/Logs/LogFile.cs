@@ -41,7 +41,7 @@ internal sealed class LogFile : IDisposable
             BinaryPrimitives.WriteInt64LittleEndian(body, number);
             BinaryPrimitives.WriteInt64LittleEndian(body.AsSpan(sizeof(long)), bytes);
             RandomAccess.SetLength(handle, Math.Clamp(RandomAccess.GetLength(handle), bytes, 2L * bytes));
-            file.Write(FrameKind.Start, body);
+            file.Write(FrameKind.Start, FrameHeader.Checksum(body), body);
             file.Sync();
         }
         File.Move(unfinished, PathOf(folder, number));
@@ -53,9 +53,10 @@ internal sealed class LogFile : IDisposable
         new(File.OpenHandle(path, FileMode.Open, FileAccess.Write), path, salt, position);
 
     /// <summary>Writes a frame and syncs it.</summary>
-    public void Append(params ReadOnlySpan<ReadOnlyMemory<byte>> records)
+    /// <param name="checksum">The checksum of the records.</param>
+    public void Append(uint checksum, params ReadOnlySpan<ReadOnlyMemory<byte>> records)
     {
-        int next = Write(FrameKind.Records, records);
+        int next = Write(FrameKind.Records, checksum, records);
         Sync();
         Position = next;
         MarkEnd();
@@ -75,12 +76,12 @@ internal sealed class LogFile : IDisposable
 
     public void Dispose() => _handle.Dispose();
 
-    private int Write(FrameKind kind, params ReadOnlySpan<ReadOnlyMemory<byte>> body)
+    private int Write(FrameKind kind, uint checksum = 0, params ReadOnlySpan<ReadOnlyMemory<byte>> body)
     {
-        (int bytes, uint checksum) = (0, 0);
+        int bytes = 0;
         foreach (ReadOnlyMemory<byte> piece in body)
         {
-            (bytes, checksum) = (bytes + piece.Length, FrameHeader.Checksum(piece.Span, checksum));
+            bytes += piece.Length;
         }
         FrameHeader header = new(kind, _salt, Position, bytes, checksum);
         header.WriteTo(_header);

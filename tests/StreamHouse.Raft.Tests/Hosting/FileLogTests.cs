@@ -1,3 +1,4 @@
+using StreamHouse.Raft.Hosting.Groups;
 using StreamHouse.Raft.Hosting.Logs;
 
 namespace StreamHouse.Raft.Tests.Hosting;
@@ -52,6 +53,41 @@ public sealed class FileLogTests : IDisposable
                     return new(group, LogRecordKind.Entry, number, snapshot + terms.Count, 0, new byte[number]);
             }
         }
+    }
+
+    [Fact]
+    public void Checksum_of_a_frame_is_combined_from_those_of_verified_entries()
+    {
+        Random random = new(5);
+        int[] sizes = [2048, 2049, 0, 70_001, 3000, 9];
+        LogRecord[] records = [.. sizes.Select((size, i) =>
+        {
+            byte[] data = new byte[size];
+            random.NextBytes(data);
+            return GroupRecords.Of(1, Raft.Entry.Create(i + 1, 7 + i, i == 4 ? EntryKind.Membership : EntryKind.Command, data));
+        })];
+        using (FileLog log = new(_folder, FileBytes) { HasVerifiedEntries = true })
+        {
+            log.Recover();
+            log.Write([Image(1) with { Payload = new byte[5000] }, .. records]);
+        }
+
+        Recover().Entries.Select(e => Convert.ToHexString(e.Payload.Span)).ShouldBe(records.Select(e => Convert.ToHexString(e.Payload.Span)));
+    }
+
+    [Fact]
+    public void Entry_that_changes_between_its_check_and_its_write_is_damage_at_the_next_start()
+    {
+        byte[] data = new byte[3000];
+        LogRecord record = GroupRecords.Of(1, Raft.Entry.Create(1, 1, EntryKind.Command, data));
+        using (FileLog log = new(_folder, FileBytes) { HasVerifiedEntries = true })
+        {
+            log.Recover();
+            data[1500] ^= 1;
+            log.Write([Image(1), record]);
+        }
+
+        Should.Throw<InvalidDataException>(Recover).Message.ShouldContain("damaged frame");
     }
 
     [Fact]
