@@ -40,11 +40,8 @@ public sealed class FileLog : IRaftLog
         (_folder, _fileBytes) = (Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder)), fileBytes);
     }
 
-    /// <summary>Whether each entry comes with its right checksum, as those of a host do. The log then does not read large ones to compute its own.</summary>
-    internal bool HasVerifiedEntries
-    {
-        init => _body.HasVerifiedEntries = value;
-    }
+    /// <summary>Whether each new entry has its right checksum, as those of a host do. The log then does not read large ones to compute its own.</summary>
+    internal bool HasVerifiedEntries { get; init; }
 
     /// <inheritdoc/>
     public IReadOnlyCollection<StoredGroup> Recover()
@@ -84,7 +81,7 @@ public sealed class FileLog : IRaftLog
         foreach (ref readonly LogRecord record in records)
         {
             StoredGroup group = Apply(record);
-            Add(record);
+            Add(record, HasVerifiedEntries);
             if (record.Kind is LogRecordKind.Snapshot or LogRecordKind.Compaction)
             {
                 AddStateAndLabel(group);
@@ -217,9 +214,9 @@ public sealed class FileLog : IRaftLog
         return group;
     }
 
-    private void Add(in LogRecord record)
+    private void Add(in LogRecord record, bool isVerified = false)
     {
-        _body.Add(record);
+        _body.Add(record, isVerified);
         _pins.Note(record, _files[^1].Number);
     }
 

@@ -11,23 +11,21 @@ internal sealed class FrameBody
     private const int CopiedBytesMax = 2048;
     private const int KeptBytesMax = 8 << 20;
 
-    private readonly List<(int At, LogRecord Record)> _large = [];
+    private readonly List<(int At, LogRecord Record, bool IsVerified)> _large = [];
     private readonly List<ReadOnlyMemory<byte>> _pieces = [];
     private readonly byte[] _oldestFile = new byte[sizeof(long)];
     private ArrayBufferWriter<byte> _copied = new();
 
     public long Bytes { get; private set; }
 
-    /// <summary>See <see cref="FileLog.HasVerifiedEntries"/>.</summary>
-    public bool HasVerifiedEntries { get; set; }
-
-    public void Add(in LogRecord record)
+    /// <param name="isVerified">See <see cref="FileLog.HasVerifiedEntries"/>.</param>
+    public void Add(in LogRecord record, bool isVerified)
     {
         Bytes += RecordFormat.SizeOf(record);
         RecordFormat.WriteHeader(_copied, record);
         if (record.Payload.Length > CopiedBytesMax)
         {
-            _large.Add((_copied.WrittenCount, record));
+            _large.Add((_copied.WrittenCount, record, isVerified && record.Kind == LogRecordKind.Entry));
         }
         else
         {
@@ -42,10 +40,11 @@ internal sealed class FrameBody
         BinaryPrimitives.WriteInt64LittleEndian(_oldestFile, oldestFile);
         _pieces.Add(_oldestFile);
         (int start, uint checksum) = (0, FrameHeader.Checksum(_oldestFile));
-        foreach ((int at, LogRecord record) in _large)
+        foreach ((int at, LogRecord record, bool isVerified) in _large)
         {
             _pieces.AddRange(_copied.WrittenMemory[start..at], record.Payload);
-            checksum = AddPayload(FrameHeader.Checksum(_copied.WrittenSpan[start..at], checksum), record);
+            checksum = FrameHeader.Checksum(_copied.WrittenSpan[start..at], checksum);
+            checksum = isVerified ? AddEntry(checksum, record) : FrameHeader.Checksum(record.Payload.Span, checksum);
             start = at;
         }
         _pieces.Add(_copied.WrittenMemory[start..]);
@@ -56,14 +55,9 @@ internal sealed class FrameBody
         _copied.ResetWrittenCount();
     }
 
-    private uint AddPayload(uint checksum, in LogRecord record)
+    // An entry's checksum also covers its other fields. A CRC is linear, so the checksum of those alone cancels them.
+    private static uint AddEntry(uint checksum, in LogRecord record)
     {
-        if (!HasVerifiedEntries || record.Kind != LogRecordKind.Entry)
-        {
-            return FrameHeader.Checksum(record.Payload.Span, checksum);
-        }
-
-        // An entry's checksum also covers its other fields. A CRC is linear, so the checksum of those alone cancels them.
         uint fields = Entry.Create(record.Index, record.Term, (EntryKind)(record.Detail >> 32), default).Checksum;
         return Crc32C.Combine(checksum ^ fields, (uint)record.Detail, record.Payload.Length);
     }

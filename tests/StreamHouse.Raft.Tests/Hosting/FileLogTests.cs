@@ -90,6 +90,27 @@ public sealed class FileLogTests : IDisposable
         Should.Throw<InvalidDataException>(Recover).Message.ShouldContain("damaged frame");
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Old_entry_that_changes_in_memory_and_is_copied_forward_does_no_harm_after_its_group_is_removed(bool hasVerifiedEntries)
+    {
+        byte[] data = new byte[3000];
+        using (FileLog log = new(_folder, FileBytes) { HasVerifiedEntries = hasVerifiedEntries })
+        {
+            log.Recover();
+            log.Write([Image(1), GroupRecords.Of(1, Raft.Entry.Create(1, 1, EntryKind.Command, data))]);
+            data[1500] ^= 1;
+            for (string first = Files[0]; Files[0] == first;)
+            {
+                log.Write([Image(2)]);
+            }
+            log.Write([new(1, LogRecordKind.Removal, 0, 0, 0, default)]);
+        }
+
+        Recover().Id.ShouldBe(2);
+    }
+
     [Fact]
     public void Frame_has_the_documented_bytes()
     {
