@@ -8,7 +8,7 @@ namespace StreamHouse.FrontEnds.Kafka.Polling;
 internal sealed class PolledSocket : IDisposable
 {
     // How long a bulk thread waits for its client. Then the event loop takes over again.
-    private static readonly TimeSpan BulkWaitMax = TimeSpan.FromMilliseconds(5);
+    private const int BulkWaitMilliseconds = 5;
 
     private readonly Socket _socket;
     private readonly SafeSocketHandle _handle;
@@ -51,7 +51,9 @@ internal sealed class PolledSocket : IDisposable
     /// <summary>Completes when there may be room to send. Resumes on the pool. A bulk thread first waits for a moment itself.</summary>
     /// <returns>Zero.</returns>
     public ValueTask<int> WaitWritableOnPoolAsync() =>
-        BulkThread.IsCurrent && WaitHere(SelectMode.SelectWrite) ? new ValueTask<int>(0) : WaitAsync(_writable, onPool: true);
+        BulkThread.IsCurrent && SocketCalls.WaitForOne(_descriptor, SocketCalls.Writable, BulkWaitMilliseconds)
+            ? new ValueTask<int>(0)
+            : WaitAsync(_writable, onPool: true);
 
     /// <summary>Lets the loop's bulk thread prepare for the client's next request, wait a moment for it, and resume the receiver.</summary>
     /// <param name="prepare">Must not throw.</param>
@@ -63,7 +65,7 @@ internal sealed class PolledSocket : IDisposable
         prepare();
         if (isClaimed)
         {
-            _readable.EndClaim(WaitHere(SelectMode.SelectRead));
+            _readable.EndClaim(SocketCalls.WaitForOne(_descriptor, SocketCalls.Readable, BulkWaitMilliseconds));
         }
     });
 
@@ -147,19 +149,6 @@ internal sealed class PolledSocket : IDisposable
         else if ((events & SocketCalls.Readable) != 0)
         {
             _readable.Signal(mayRun: true);
-        }
-    }
-
-    private bool WaitHere(SelectMode direction)
-    {
-        try
-        {
-            return _socket.Poll(BulkWaitMax, direction);
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
-        {
-            // The next attempt reports it.
-            return true;
         }
     }
 

@@ -69,6 +69,17 @@ internal static unsafe partial class SocketCalls
         }
     }
 
+    /// <summary>Waits for one socket. It does not hold the handle, because .NET resets a connection that is closed while its handle is held.</summary>
+    /// <param name="descriptor">If it is closed and reused meanwhile, the result is wrong. The next attempt on the handle fails in any case.</param>
+    /// <param name="events"><see cref="Readable"/> or <see cref="Writable"/>.</param>
+    /// <param name="milliseconds">Maximum time to wait.</param>
+    /// <returns>Whether an attempt is worthwhile.</returns>
+    public static bool WaitForOne(int descriptor, uint events, int milliseconds)
+    {
+        Watched watched = new(descriptor, (short)events, Found: 0);
+        return Poll(&watched, 1, milliseconds) > 0;
+    }
+
     /// <summary>Reads a change that <see cref="Wait"/> has reported.</summary>
     public static (uint Events, long Name) Change(ReadOnlySpan<byte> changes, int index)
     {
@@ -145,6 +156,9 @@ internal static unsafe partial class SocketCalls
     [LibraryImport("libc", EntryPoint = "epoll_wait", SetLastError = true)]
     private static partial int EpollWait(SafeFileHandle poll, byte* events, int eventsMax, int timeout);
 
+    [LibraryImport("libc", EntryPoint = "poll")]
+    private static partial int Poll(Watched* watched, nuint count, int timeout);
+
     [LibraryImport("libc", EntryPoint = "eventfd", SetLastError = true)]
     private static partial int EventFd(uint value, int flags);
 
@@ -166,6 +180,9 @@ internal static unsafe partial class SocketCalls
         /// <summary>The number of bytes.</summary>
         public nuint Bytes;
     }
+
+    // struct pollfd
+    private readonly record struct Watched(int Descriptor, short Events, short Found);
 
     // struct msghdr. Fields that are never assigned stay zero.
     private struct Message

@@ -190,7 +190,7 @@ public sealed class PolledSocketTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Closing_ends_a_wait_of_the_bulk_thread()
+    public async Task Closing_during_the_preparation_ends_the_wait()
     {
         (Socket client, PolledSocket server) = await ConnectAsync();
         using Socket _ = client;
@@ -199,6 +199,30 @@ public sealed class PolledSocketTests : IAsyncDisposable
         server.TryExpectRequest(server.Dispose).ShouldBeTrue();
 
         await Should.ThrowAsync<ObjectDisposedException>(() => Soon(received));
+    }
+
+    [Fact]
+    public async Task Close_during_a_wait_of_the_bulk_thread_loses_no_sent_bytes()
+    {
+        for (int round = 0; round < 20; round++)
+        {
+            (Socket client, PolledSocket server) = await ConnectAsync();
+            using Socket _ = client;
+            Task<(string, bool)> received = ReceiveOnceAsync(server);
+            int sent = Fill(server);
+            using ManualResetEventSlim prepared = new();
+            await Eventually.TrueAsync(() => server.TryExpectRequest(prepared.Set));
+            prepared.Wait(Ct);
+            await PassEarlierEventsAsync();
+
+            server.Dispose();
+
+            await Should.ThrowAsync<ObjectDisposedException>(() => Soon(received));
+            using MemoryStream all = new();
+            using NetworkStream stream = new(client);
+            await stream.CopyToAsync(all, Ct);
+            all.Length.ShouldBe(sent);
+        }
     }
 
     [Fact]
