@@ -36,7 +36,7 @@ internal sealed class SharedCalls<TRequest, TResult>(Func<IReadOnlyList<TRequest
         await SharedThread.LeaveAsync();
         while (HasWaiting())
         {
-            Task prepared = Prepare();
+            Task prepared = PrepareAsync();
             await prepared.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             List<(TRequest Request, TaskCompletionSource<TResult> Result)> taken = Take();
             try
@@ -54,6 +54,9 @@ internal sealed class SharedCalls<TRequest, TResult>(Func<IReadOnlyList<TRequest
             }
         }
     }
+
+    // It also turns an exception that is thrown at once into a failed task.
+    private async Task PrepareAsync() => await Prepare();
 
     private bool HasWaiting()
     {

@@ -35,6 +35,21 @@ public class AsyncTests
     }
 
     [Fact]
+    public async Task Preparation_that_throws_at_once_fails_its_requests_and_not_the_later_ones()
+    {
+        int preparations = 0;
+        SharedCalls<int, int> calls = new(async requests => requests)
+        {
+            Prepare = () => preparations++ == 0 ? throw new IOException("The database does not respond.") : Task.CompletedTask,
+        };
+
+        Task<int> first = calls.AddAsync(1);
+
+        first.IsFaulted.ShouldBeTrue();
+        (await calls.AddAsync(2).WaitAsync(Eventually.Limit)).ShouldBe(2);
+    }
+
+    [Fact]
     public async Task A_signal_wakes_its_waiter_before_the_time_is_up()
     {
         AsyncSignal signal = new(TimeProvider.System);

@@ -16,7 +16,7 @@ internal sealed class LeaderCalls
     private readonly SharedCalls<LeaderClaim, Lease?> _takes;
     private readonly SharedCalls<ReplicaChange, bool> _changes;
     private readonly SharedCalls<HeldLease, bool> _releases;
-    private (long At, Guid Me, ClusterView View) _takeStart;
+    private (long At, ClusterView View) _takeStart;
 
     /// <param name="checkDatabase">Throws if the database is no longer the one that this server started on.</param>
     /// <param name="checkTaken">Throws if leases show that the database has lost commits.</param>
@@ -57,15 +57,16 @@ internal sealed class LeaderCalls
     public Task ReleaseAsync(HeldLease lease) => _releases.AddAsync(lease);
 
     // The groups of a dead node elect their leaders at almost the same time. Their claims gather during this check, and then share one commit.
-    private async Task PrepareTakeAsync()
+    private Task PrepareTakeAsync()
     {
-        _takeStart = (_ports.Clock.GetTimestamp(), _leadership.Incarnation, _cluster.View);
-        await _checkDatabase(_stopping);
+        _takeStart = (_ports.Clock.GetTimestamp(), _cluster.View);
+        return _checkDatabase(_stopping);
     }
 
     private async Task<IReadOnlyList<Lease?>> TakeAllAsync(IReadOnlyList<LeaderClaim> claims)
     {
-        (long began, Guid me, ClusterView before) = _takeStart;
+        (long began, ClusterView before) = _takeStart;
+        Guid me = _leadership.Incarnation;
         IReadOnlyList<Lease> taken = await _ports.Metadata.TakeQuorumLeasesAsync(me, claims, _stopping);
         await _checkTaken(taken, _stopping);
         _ports.Metrics.LeasesTaken(taken.Count);
