@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 namespace StreamHouse.Contracts.Threading;
 
 /// <summary>
-/// The threads for which all topics wait: event loops, the node log's thread and the threads of Raft. Work that can be long leaves them first.
+/// The threads for which all topics wait: event loops, and the threads of the node log, the object folder and Raft. Long work leaves them first.
 /// A simulation has no such thread, so <see cref="LeaveAsync"/> has no effect there.
 /// </summary>
 public static class SharedThread

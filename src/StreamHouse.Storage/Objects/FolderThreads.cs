@@ -56,6 +56,9 @@ internal sealed class FolderThreads : IDisposable
     {
         ShortTurns.Ask();
 
+        // After a failed read, the layers below a brief caller can turn to the metadata. That work must leave this thread.
+        SharedThread.MarkLoop(true);
+
         // Only Dispose wakes a thread without a call. The queue's own wait would spin first.
         for (_queued.Wait(); _queue.TryTake(out Call? call); _queued.Wait())
         {

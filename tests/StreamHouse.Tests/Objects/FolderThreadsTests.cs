@@ -26,7 +26,8 @@ public sealed class FolderThreadsTests
         {
             await threads.RunAsync(() => mayEnd.Wait(Eventually.Limit), Ct).ConfigureAwait(false);
             string? name = Thread.CurrentThread.Name;
-            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            await SharedThread.LeaveAsync();
+            Thread.CurrentThread.Name.ShouldNotBe("disk-0");
             return name;
         }
     }
