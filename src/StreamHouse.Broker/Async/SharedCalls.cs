@@ -36,12 +36,11 @@ internal sealed class SharedCalls<TRequest, TResult>(Func<IReadOnlyList<TRequest
         await SharedThread.LeaveAsync();
         while (HasWaiting())
         {
-            Task prepared = PrepareAsync();
-            await prepared.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-            List<(TRequest Request, TaskCompletionSource<TResult> Result)> taken = Take();
+            List<(TRequest Request, TaskCompletionSource<TResult> Result)>? taken = null;
             try
             {
-                await prepared;
+                await Prepare();
+                taken = Take();
                 IReadOnlyList<TResult> results = await call(taken.ConvertAll(t => t.Request));
                 for (int i = 0; i < taken.Count; i++)
                 {
@@ -50,13 +49,10 @@ internal sealed class SharedCalls<TRequest, TResult>(Func<IReadOnlyList<TRequest
             }
             catch (Exception e)
             {
-                taken.ForEach(t => t.Result.TrySetException(e));
+                (taken ?? Take()).ForEach(t => t.Result.TrySetException(e));
             }
         }
     }
-
-    // It also turns an exception that is thrown at once into a failed task.
-    private async Task PrepareAsync() => await Prepare();
 
     private bool HasWaiting()
     {
