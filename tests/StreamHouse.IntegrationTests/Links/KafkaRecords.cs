@@ -6,11 +6,11 @@ namespace StreamHouse.IntegrationTests.Links;
 /// <summary>Writes and reads topics with librdkafka.</summary>
 internal static class KafkaRecords
 {
-    public static IProducer<string, string?> Producer(ClientConfig config, string? transactionalId = null) =>
+    public static IProducer<string, string?> Producer(ClientConfig config, string? transactionalId = null, bool isIdempotent = true) =>
         new ProducerBuilder<string, string?>(new ProducerConfig(config.ToDictionary())
         {
             TransactionalId = transactionalId,
-            EnableIdempotence = true,
+            EnableIdempotence = isIdempotent,
             CompressionType = CompressionType.Lz4,
             BatchNumMessages = 7,
             RetryBackoffMs = 10,

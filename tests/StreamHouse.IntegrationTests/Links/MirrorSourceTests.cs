@@ -27,7 +27,9 @@ public sealed class MirrorSourceTests
     {
         using MockCluster source = new(version);
         source.CreateTopic(Topic, 4);
-        using IProducer<string, string?> producer = KafkaRecords.Producer(source.Plain);
+
+        // The mock checks no sequence numbers. If a leader moves, an idempotent producer can then report a batch that the mock has never stored.
+        using IProducer<string, string?> producer = KafkaRecords.Producer(source.Plain, isIdempotent: false);
         await KafkaRecords.WriteAsync(producer, Topic, 4, 0, 200);
         await using LinkSite site = await LinkSite.StartAsync($"Links:east:Address={source.Address}");
         await site.Mirrors.CreateAsync(Orders, Ct);
