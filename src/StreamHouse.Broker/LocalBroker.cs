@@ -184,6 +184,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         await steps.RunAsync("the session", () => CloseSessionAsync(ct));
         await steps.RunAsync("the milestones", () => _core.Start.Milestones.StopAsync(ct));
         _core.Cache.Dispose();
+        _core.Pinned.Dispose();
         steps.ThrowIfFailed();
     }
 
@@ -203,6 +204,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             _core.Memory.DropIdle();
             _core.Cache.DropIdle();
         }
+        _core.Pinned.DropIdle();
         ProducerLimit.Enforce(Engine.Led.All, _core.Memory.Options.ProducersMax);
         _role.DropUnused();
         Peer.DropUnused();

@@ -88,36 +88,40 @@ public static class Crc32C
     // two runs past the runs that follow them. Folding the sum into the extra word also reduces it modulo P.
     // ReadyToRun cannot prepare these instructions, so the method would start without optimizations.
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    private static unsafe uint UpdateInterleaved(uint state, ref ReadOnlySpan<byte> data)
+    private static uint UpdateInterleaved(uint state, ref ReadOnlySpan<byte> data)
     {
         do
         {
             int words = Math.Min((data.Length - sizeof(ulong)) / (3 * sizeof(ulong)), StreamWordsMax);
             int blockBytes = (3 * words + 1) * sizeof(ulong);
-            ReadOnlySpan<byte> block = data[..blockBytes];
+            state = UpdateBlock(state, ref MemoryMarshal.GetReference(data[..blockBytes]), (nuint)words * sizeof(ulong), Shifts[2 * words], Shifts[words]);
             data = data[blockBytes..];
-
-            nuint run = (nuint)words * sizeof(ulong);
-            ref byte at = ref MemoryMarshal.GetReference(block);
-            ulong first = state, second = 0, third = 0;
-
-            // The processor's own prefetching cannot follow three short runs. A prefetch never faults, so the address needs no pin and no bounds.
-            byte* next = (byte*)Unsafe.AsPointer(ref at) + blockBytes;
-            for (nuint i = 0; i < run; i += sizeof(ulong), next += 3 * sizeof(ulong))
-            {
-                Sse.Prefetch0(next);
-                first = Sse42.X64.Crc32(first, Unsafe.ReadUnaligned<ulong>(ref Unsafe.Add(ref at, i)));
-                second = Sse42.X64.Crc32(second, Unsafe.ReadUnaligned<ulong>(ref Unsafe.Add(ref at, i + run)));
-                third = Sse42.X64.Crc32(third, Unsafe.ReadUnaligned<ulong>(ref Unsafe.Add(ref at, i + 2 * run)));
-            }
-
-            ulong moved = Multiply(first, Shifts[2 * words]) ^ Multiply(second, Shifts[words]);
-            ulong last = Unsafe.ReadUnaligned<ulong>(ref Unsafe.Add(ref at, 3 * run));
-            state = (uint)Sse42.X64.Crc32(third, last ^ moved);
         }
         while (data.Length >= InterleavedBytesMin);
 
         return state;
+    }
+
+    // This method must make no call. Otherwise the compiler keeps a state on the stack, and the loop takes over twice as long.
+    [MethodImpl(MethodImplOptions.AggressiveOptimization | MethodImplOptions.NoInlining)]
+    private static unsafe uint UpdateBlock(uint state, ref byte at, nuint run, uint firstShift, uint secondShift)
+    {
+        ulong first = state, second = 0, third = 0;
+        ref byte end = ref Unsafe.Add(ref at, run);
+
+        // The processor's own prefetching cannot follow three short runs. A prefetch never faults, so the address needs no pin and no bounds.
+        byte* next = (byte*)Unsafe.AsPointer(ref at) + 3 * run;
+        for (; Unsafe.IsAddressLessThan(ref at, ref end); at = ref Unsafe.Add(ref at, sizeof(ulong)), next += 3 * sizeof(ulong))
+        {
+            Sse.Prefetch0(next);
+            first = Sse42.X64.Crc32(first, Unsafe.ReadUnaligned<ulong>(ref at));
+            second = Sse42.X64.Crc32(second, Unsafe.ReadUnaligned<ulong>(ref Unsafe.Add(ref at, run)));
+            third = Sse42.X64.Crc32(third, Unsafe.ReadUnaligned<ulong>(ref Unsafe.Add(ref at, 2 * run)));
+        }
+
+        ulong moved = Multiply(first, firstShift) ^ Multiply(second, secondShift);
+        ulong last = Unsafe.ReadUnaligned<ulong>(ref Unsafe.Add(ref at, 2 * run));
+        return (uint)Sse42.X64.Crc32(third, last ^ moved);
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

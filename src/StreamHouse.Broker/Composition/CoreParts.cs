@@ -34,10 +34,11 @@ internal sealed class CoreParts
         reads = Ports.CacheReads?.Invoke(reads) ?? reads;
         Cache = new SegmentCache(reads, Buffers, Ports.Metrics, Options.SegmentCache);
         Damaged = new DamagedObjects(id => Catalog.Find(id)?.Name, Ports.Clock, Logger<DamagedObjects>()) { Reported = reads.ReportDamage };
-        Segments = new SegmentReader(Cache, Buffers, Options.SegmentCache, Options.DecompressedBatchBytesMax);
+        Pinned = new PinnedReader(reads, Buffers, Ports.Metrics, Ports.Clock);
+        Segments = new SegmentReader(Cache, Buffers, Options.SegmentCache, Options.DecompressedBatchBytesMax) { Pinned = Pinned };
         Barrier = new ReadBarrier(Ports.Metadata, Ports.Clock, Options.Fetch);
         Manifest = new ManifestCache(Ports.Metadata, Options.Manifest, Ports.Clock, id => Catalog.Find(id)?.Config);
-        Tiered = new TieredReader(Ports.Metadata, Manifest, Segments, Damaged, Barrier) { Loader = new SliceLoader(Manifest, Cache) };
+        Tiered = new TieredReader(Ports.Metadata, Manifest, Segments, Damaged, Barrier) { Loader = new SliceLoader(Manifest, Cache, Pinned) };
         Judge = new ChildJudge(Ports.Metadata, Catalog, Options.Splits.FirstCommitWait);
         Slices = new NewSlices(Ports.Clock);
         Owner = new OwnerWatch(Start.ClusterId, Ports.Objects, Storage.Objects, Start.Guard, Start.Milestones, id => Catalog.Find(id) is not null);
@@ -76,6 +77,8 @@ internal sealed class CoreParts
     public StorageHealth Storage { get; }
 
     public SegmentCache Cache { get; }
+
+    public PinnedReader Pinned { get; }
 
     public DamagedObjects Damaged { get; }
 

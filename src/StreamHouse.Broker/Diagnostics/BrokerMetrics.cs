@@ -37,6 +37,7 @@ public sealed class BrokerMetrics : IMetricSource, IDisposable
     private readonly Counter<long> _cacheHits;
     private readonly Counter<long> _cacheMisses;
     private readonly Counter<long> _cacheReadBytes;
+    private readonly Counter<long> _pageCacheBytes;
     private readonly Histogram<double> _objectStoreDuration;
     private readonly Counter<long> _mergeGets;
     private readonly Counter<long> _mergePuts;
@@ -87,6 +88,7 @@ public sealed class BrokerMetrics : IMetricSource, IDisposable
         _cacheHits = Meter.CreateCounter<long>("streamhouse.segment_cache.hits", null, "Blocks found in the segment cache.");
         _cacheMisses = Meter.CreateCounter<long>("streamhouse.segment_cache.misses", null, "Blocks that had to be read from the object store.");
         _cacheReadBytes = Meter.CreateCounter<long>("streamhouse.segment_cache.filled", "By", "Bytes read into the segment cache.");
+        _pageCacheBytes = Meter.CreateCounter<long>("streamhouse.page_cache.read", "By", "Bytes that responses took from the page cache.");
         _objectStoreDuration = Duration("streamhouse.object_store.duration", "Time of requests to the object store, including retries.");
         _mergeGets = Meter.CreateCounter<long>("streamhouse.merge.gets", null, "GETs for merging and compaction.");
         _mergePuts = Meter.CreateCounter<long>("streamhouse.merge.puts", null, "Merged and compacted objects stored.");
@@ -227,6 +229,9 @@ public sealed class BrokerMetrics : IMetricSource, IDisposable
         _cacheReadBytes.Add(bytesRead);
     }
 
+    /// <summary>Counts bytes that a response has taken from the page cache.</summary>
+    public void PageCacheRead(int bytes) => _pageCacheBytes.Add(bytes);
+
     /// <summary>Records a response of the object store, or its failure.</summary>
     public void ObjectStoreAnswered(ObjectStoreOperation operation, bool succeeded, TimeSpan duration) =>
         _objectStoreDuration.Record(duration.TotalSeconds, MetricTags.Of(operation), succeeded ? MetricTags.Succeeded : MetricTags.Failed);
@@ -317,7 +322,7 @@ public sealed class BrokerMetrics : IMetricSource, IDisposable
     {
         Counter<long>[] untagged =
         [
-            _appendedRecords, _appendedBytes, _uploadedBytes, _committedSlices, _fencedSlices, _cacheHits, _cacheMisses, _cacheReadBytes,
+            _appendedRecords, _appendedBytes, _uploadedBytes, _committedSlices, _fencedSlices, _cacheHits, _cacheMisses, _cacheReadBytes, _pageCacheBytes,
             _expiredRecords, _prunedSegments, _deletedObjects, _deletedBytes, _orphans, _leases, _groupGenerations, _groupMembersLost,
         ];
         foreach (Counter<long> counter in untagged)

@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts.Buffers;
 
 namespace StreamHouse.Broker.Health;
 
@@ -91,6 +92,8 @@ internal sealed class WatchedReads(IObjectStore inner, TimeProvider clock) : IOb
         inner.ListAsync(prefix, after, limit, ct);
 
     public Task DeleteAsync(string key, CancellationToken ct) => inner.DeleteAsync(key, ct);
+
+    public PinnedRange? TryPin(string key, long position, int length) => inner.TryPin(key, position, length);
 
     public void ReportDamage(string key) => inner.ReportDamage(key);
 

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
@@ -66,6 +67,7 @@ internal sealed class ObjectRounds(TieredReader tiered, FetchRequest request, in
     {
         _total = total;
         read.Fetch.IsScattered = IsScattered(read.Index);
+        read.Fetch.TakesPinned = TakesPinned(read.Wanted);
         Reads.Add(read);
         await ReadAsync(read, ct);
     }
@@ -94,7 +96,7 @@ internal sealed class ObjectRounds(TieredReader tiered, FetchRequest request, in
             source?.Read(wanted, bytesMax: 0, wholeFirst: false, hold: null, out isBelowTail);
             if (isBelowTail)
             {
-                _wishes.Add(new SliceWish(wanted.Partition, wanted.Offset, wanted.BytesMax, IsScattered(_preparedEnd)));
+                _wishes.Add(new SliceWish(wanted.Partition, wanted.Offset, wanted.BytesMax, IsScattered(_preparedEnd), TakesPinned(wanted)));
             }
         }
         await GrantWishesAsync(loads: true, ct);
@@ -171,7 +173,8 @@ internal sealed class ObjectRounds(TieredReader tiered, FetchRequest request, in
     {
         foreach (ObjectRead read in reads)
         {
-            _wishes.Add(new SliceWish(read.Wanted.Partition, read.Offset, read.Wanted.BytesMax - read.Fetch.Bytes, read.Fetch.IsScattered));
+            PartitionFetch fetch = read.Fetch;
+            _wishes.Add(new SliceWish(read.Wanted.Partition, read.Offset, read.Wanted.BytesMax - fetch.Bytes, fetch.IsScattered, fetch.TakesPinned));
         }
     }
 
@@ -184,6 +187,8 @@ internal sealed class ObjectRounds(TieredReader tiered, FetchRequest request, in
         }
         _wishes.Clear();
     }
+
+    private bool TakesPinned(in FetchPartition wanted) => request.TakesPinned && Math.Min(wanted.BytesMax, bytesMax) >= PinnedReader.BytesMin;
 
     private bool IsScattered(int index) => request.BytesMax < WideBytesMin || !(AreNeighbours(index - 1) || AreNeighbours(index));
 

@@ -6,10 +6,10 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Reading;
 
 /// <summary>What a fetch still wants of a partition's objects.</summary>
-internal readonly record struct SliceWish(TopicPartition Partition, long Offset, long BytesMax, bool IsScattered);
+internal readonly record struct SliceWish(TopicPartition Partition, long Offset, long BytesMax, bool IsScattered, bool TakesPinned);
 
 /// <summary>Loads the rows and blocks that a fetch is about to read. Otherwise it would wait for one round trip after another. Thread-safe.</summary>
-internal sealed class SliceLoader(ManifestCache manifest, SegmentCache blocks)
+internal sealed class SliceLoader(ManifestCache manifest, SegmentCache blocks, PinnedReader pinned)
 {
     // Fewer partitions gain little from a shared query.
     private const int SharedListMin = 4;
@@ -52,7 +52,7 @@ internal sealed class SliceLoader(ManifestCache manifest, SegmentCache blocks)
 
                 // The position of a read that resumes is not known here. The last fetch has prepared its blocks.
                 long length = Math.Min(row.Length, Math.Min(wish.BytesMax, Math.Min(bytes, room)));
-                if (length <= 0 || (wish.Offset == row.BaseOffset && !blocks.TryReadAhead(row, length, wish.IsScattered)))
+                if (length <= 0 || (wish.Offset == row.BaseOffset && !TryLoad(row, length, wish)))
                 {
                     return;
                 }
@@ -86,7 +86,13 @@ internal sealed class SliceLoader(ManifestCache manifest, SegmentCache blocks)
         if (fetch.Next is NextBlocks next)
         {
             next.Follow(manifest, bytesMax, slices);
-            next.Load(loadsNow || !blocks.IsLocal ? int.MaxValue : NearBlocks);
+            if (!next.WasPinned)
+            {
+                next.Load(loadsNow || !blocks.IsLocal ? int.MaxValue : NearBlocks);
+            }
         }
     }
+
+    private bool TryLoad(SegmentRow row, long bytes, in SliceWish wish) =>
+        (wish.TakesPinned && pinned.Covers(row)) || blocks.TryReadAhead(row, bytes, wish.IsScattered);
 }

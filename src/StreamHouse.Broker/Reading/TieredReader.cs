@@ -45,7 +45,7 @@ internal sealed class TieredReader(IManifestStore manifest, ManifestCache rows, 
                 // The rounds know neither of new rows, nor of the slices that compaction has emptied.
                 if (!wasListed || fetch is { Bytes: 0, Records: > 0 })
                 {
-                    Loader.Load([new SliceWish(fetch.Partition, offset, room, fetch.IsScattered)], room, fetch.Hold?.Room ?? long.MaxValue);
+                    Loader.Load([new SliceWish(fetch.Partition, offset, room, fetch.IsScattered, fetch.TakesPinned)], room, fetch.Hold?.Room ?? long.MaxValue);
                 }
                 SegmentReadResult slice = await segments.ReadAsync(row, offset, room, wholeFirst, fetch, ct, read.End);
                 fetch.Count(slice.NextOffset - offset);

@@ -1,3 +1,4 @@
+using StreamHouse.Contracts.Partitions;
 using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Segments;
@@ -18,6 +19,10 @@ internal readonly record struct BatchHead(long BaseOffset, long NextOffset, int 
         rest[..(whole.Length - first.Length)].CopyTo(whole[first.Length..]);
         return TryRead(whole, out head);
     }
+
+    /// <summary>Whether the batch can be the one at an offset of a slice, which has some bytes left from there.</summary>
+    public bool Matches(SegmentRow row, long offset, long bytesLeft) =>
+        BaseOffset == offset && NextOffset <= row.EndOffset && Size <= bytesLeft && LeaderEpoch <= row.Epoch;
 
     private static bool TryRead(ReadOnlySpan<byte> source, out BatchHead head)
     {

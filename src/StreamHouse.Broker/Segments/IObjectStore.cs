@@ -1,3 +1,5 @@
+using StreamHouse.Contracts.Buffers;
+
 namespace StreamHouse.Broker.Segments;
 
 /// <summary>A store of immutable objects: a local folder or a bucket. All methods are thread-safe.</summary>
@@ -40,6 +42,9 @@ public interface IObjectStore
 
     /// <summary>Whether a read of this range will probably cost no request.</summary>
     bool IsCached(string key, long position, int length) => false;
+
+    /// <summary>Pins a range of an object if this machine's page cache has all of it. Otherwise returns null. It never waits for a disk.</summary>
+    PinnedRange? TryPin(string key, long position, int length) => null;
 
     /// <summary>Fills <paramref name="destination"/> from <paramref name="position"/> on. Returns fewer bytes only at the object's end.</summary>
     /// <exception cref="ObjectNotFoundException">The object does not exist.</exception>

@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Diagnostics;
+using StreamHouse.Contracts.Buffers;
 
 namespace StreamHouse.Broker.Segments;
 
@@ -50,6 +51,9 @@ public sealed class MeteredObjectStore(IObjectStore inner, BrokerMetrics metrics
 
     /// <inheritdoc/>
     public Task DeleteAsync(string key, CancellationToken ct) => MeasureAsync(ObjectStoreOperation.Delete, inner.DeleteAsync(key, ct));
+
+    /// <inheritdoc/>
+    public PinnedRange? TryPin(string key, long position, int length) => inner.TryPin(key, position, length);
 
     /// <inheritdoc/>
     public void ReportDamage(string key) => inner.ReportDamage(key);

@@ -11,8 +11,10 @@ namespace StreamHouse.Broker.Segments;
 /// <param name="row">The last slice that was read.</param>
 /// <param name="from">The first position read in its object.</param>
 /// <param name="stop">Where the read has stopped.</param>
-internal sealed class NextBlocks(SegmentCache cache, SegmentRow row, long from, SegmentIndexEntry stop) : INextRead
+/// <param name="pinned">Null if the reader takes no pinned batches.</param>
+internal sealed class NextBlocks(SegmentCache cache, SegmentRow row, long from, SegmentIndexEntry stop, PinnedReader? pinned) : INextRead
 {
+    private readonly long _pinnedReads = pinned?.Reads ?? 0;
     private ManifestCache? _manifest;
     private long _bytesMax = row.Position + stop.Position - from;
     private int _smallSlicesMax;
@@ -22,6 +24,9 @@ internal sealed class NextBlocks(SegmentCache cache, SegmentRow row, long from, 
 
     /// <summary>See <see cref="PartitionFetch.TailStart"/>. A fetch that begins there needs no object.</summary>
     public long TailStart { get; init; } = long.MaxValue;
+
+    /// <summary>Whether the last read has needed no block.</summary>
+    public bool WasPinned { get; set; }
 
     /// <summary>Includes the following slices, for a fetch that is like the last one.</summary>
     /// <param name="manifest">Has their rows, if they are cached.</param>
@@ -46,6 +51,10 @@ internal sealed class NextBlocks(SegmentCache cache, SegmentRow row, long from, 
     /// <inheritdoc/>
     public void Begin()
     {
+        if (TryPin())
+        {
+            return;
+        }
         Load();
         try
         {
@@ -60,6 +69,21 @@ internal sealed class NextBlocks(SegmentCache cache, SegmentRow row, long from, 
         {
             // The next read finds the damage again and reports it.
         }
+    }
+
+    // Returns false if the next read needs blocks.
+    private bool TryPin()
+    {
+        (SegmentRow? slice, SegmentIndexEntry start) = stop.Position < row.Length ? (row, stop) : (FindAfter(row, 0), default);
+        for (long left = _bytesMax; slice is not null && left > 0; (slice, start) = (FindAfter(slice, 0), default))
+        {
+            if (pinned?.TryPrepare(slice, start, (int)left, _pinnedReads) is not { } end)
+            {
+                return false;
+            }
+            left = end.Position < slice.Length ? 0 : left - (end.Position - start.Position);
+        }
+        return pinned is not null;
     }
 
     // A small slice costs a whole block, which pays only if the reader also wants its neighbours.

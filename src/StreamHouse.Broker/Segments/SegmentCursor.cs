@@ -137,7 +137,7 @@ internal sealed class SegmentCursor : IDisposable
         {
             _head = _referenced.Shift(_head);
         }
-        if (_head.BaseOffset != Offset || _head.NextOffset > _row.EndOffset || _head.Size > _end - Position || _head.LeaderEpoch > _row.Epoch)
+        if (!_head.Matches(_row, Offset, _end - Position))
         {
             throw Damaged(RecordBatchLayout.Records, $"the header of the batch at offset {Offset} does not match the manifest");
         }

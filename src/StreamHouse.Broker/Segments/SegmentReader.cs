@@ -35,6 +35,9 @@ public sealed class SegmentReader
         _tables = new SegmentTableCache(cache, options.TableBytesMax);
     }
 
+    /// <summary>Null if all reads use blocks.</summary>
+    internal PinnedReader? Pinned { get; init; }
+
     /// <summary>The least memory that a read from an object needs, however few bytes it returns.</summary>
     internal int BlockBytes => _cache.BlockBytes;
 
@@ -43,9 +46,9 @@ public sealed class SegmentReader
     internal bool TryReadAhead(SegmentRow row) => _cache.TryReadAhead(row, bytes: 1, isScattered: false);
 
     /// <summary>
-    /// Adds complete batches to a response, beginning with the one that contains <paramref name="offset"/>. Each piece refers to a cache block. Only
-    /// batches that were appended by reference are copied. It stops at the slice's end; the caller then reads the next row. If an error occurs after
-    /// the first batch, it returns the batches before the error, and the next read reports it.
+    /// Adds complete batches to a response, beginning with the one that contains <paramref name="offset"/>. Each piece refers to a cache block, or to
+    /// pinned pages. Only batches that were appended by reference are copied. It stops at the slice's end; the caller then reads the next row. If an
+    /// error occurs after the first batch, it returns the batches before the error, and the next read reports it.
     /// </summary>
     /// <param name="row">The slice.</param>
     /// <param name="offset">The first offset wanted, within the row's range.</param>
@@ -63,6 +66,10 @@ public sealed class SegmentReader
         ArgumentNullException.ThrowIfNull(target);
         ArgumentOutOfRangeException.ThrowIfLessThan(offset, row.BaseOffset);
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(offset, row.EndOffset);
+        if (TryReadPinned(row, offset, bytesMax, end, target) is { } pinned && (pinned.Bytes > 0 || !wholeFirstBatch))
+        {
+            return pinned;
+        }
         using var cursor = new SegmentCursor(_cache, row, target.IsScattered);
         await MoveToOffsetAsync(cursor, row, offset, ct);
         if (cursor.Head.IsEmpty && target.Bytes == 0 && !await TrySkipEmptyAsync(cursor, end, ct))
@@ -90,12 +97,7 @@ public sealed class SegmentReader
             // Return the good batches. The next read begins at the damaged one and reports it.
         }
         cursor.Emit(first, target, _pool);
-        if (!cursor.IsAtEnd && row.Length > WalkBytesMax)
-        {
-            _positions.Remember(row, cursor.Entry);
-        }
-        NextBlocks next = new(_cache, row, first, cursor.Entry) { IsScattered = target.IsScattered, TailStart = target.TailStart };
-        target.Next = next;
+        NextBlocks next = NoteStop(row, first, cursor.Entry, target);
         if (!_cache.IsLocal)
         {
             next.Load();
@@ -198,6 +200,32 @@ public sealed class SegmentReader
     /// <exception cref="BrokerException">As in <see cref="ReadAsync"/>.</exception>
     public ValueTask<SegmentTable> ReadTableAsync(Guid objectId, string key, long bytes, CancellationToken ct) =>
         _tables.GetAsync(new SegmentSource(objectId, key, bytes), ct);
+
+    // A reader that begins within a slice needs the index once, which is in a block.
+    private SegmentReadResult? TryReadPinned(SegmentRow row, long offset, int bytesMax, long end, PartitionFetch target)
+    {
+        if (!target.TakesPinned || (offset == row.BaseOffset ? default(SegmentIndexEntry) : _positions.Find(row, offset)) is not { } start
+            || Pinned?.TryRead(row, start, bytesMax, end, target) is not { } stop)
+        {
+            return null;
+        }
+        if (stop.Position > start.Position)
+        {
+            NoteStop(row, row.Position + start.Position, stop, target).WasPinned = true;
+        }
+        return new SegmentReadResult((int)(stop.Position - start.Position), row.BaseOffset + stop.OffsetDelta);
+    }
+
+    private NextBlocks NoteStop(SegmentRow row, long first, SegmentIndexEntry stop, PartitionFetch target)
+    {
+        if (stop.Position < row.Length && row.Length > WalkBytesMax)
+        {
+            _positions.Remember(row, stop);
+        }
+        NextBlocks next = new(_cache, row, first, stop, target.TakesPinned ? Pinned : null) { IsScattered = target.IsScattered, TailStart = target.TailStart };
+        target.Next = next;
+        return next;
+    }
 
     private async ValueTask MoveToOffsetAsync(SegmentCursor cursor, SegmentRow row, long offset, CancellationToken ct)
     {

@@ -42,6 +42,9 @@ public sealed record FetchRequest(IReadOnlyList<FetchPartition> Partitions, int 
     /// <summary>The client, if it can follow <see cref="PartitionFetch.ColdServer"/>. Otherwise null.</summary>
     public ColdReader? ColdReader { get; init; }
 
+    /// <summary>Whether the caller also sends <see cref="PartitionFetch.Pinned"/>.</summary>
+    public bool TakesPinned { get; init; }
+
     /// <summary>Answers that are already known, by index in <see cref="Partitions"/>. Null if there are none.</summary>
     internal IReadOnlyList<PartitionFetch?>? Refused { get; init; }
 }
@@ -115,6 +118,7 @@ internal interface INextRead
 public sealed class PartitionFetch
 {
     private List<BufferSlice>? _slices;
+    private List<PinnedPiece>? _pinned;
 
     /// <summary>The partition.</summary>
     public required TopicPartition Partition { get; init; }
@@ -165,7 +169,15 @@ public sealed class PartitionFetch
     /// </summary>
     public IReadOnlyList<BufferSlice> Slices => _slices ?? (IReadOnlyList<BufferSlice>)[];
 
-    /// <summary>Bytes in <see cref="Slices"/>.</summary>
+    /// <summary>
+    /// Whole batches in the page cache, which belong between <see cref="Slices"/>. None is transactional. Empty without <see cref="FetchRequest.TakesPinned"/>.
+    /// </summary>
+    public IReadOnlyList<PinnedPiece> Pinned => _pinned ?? (IReadOnlyList<PinnedPiece>)[];
+
+    /// <summary>Bytes in <see cref="Pinned"/>.</summary>
+    public int PinnedBytes { get; private set; }
+
+    /// <summary>Bytes in <see cref="Slices"/> and <see cref="Pinned"/>.</summary>
     public int Bytes { get; private set; }
 
     /// <summary>Records in <see cref="Slices"/> at or after the requested offset.</summary>
@@ -182,6 +194,9 @@ public sealed class PartitionFetch
 
     /// <summary>Whether the response will probably lack the partitions that are stored next to this one.</summary>
     internal bool IsScattered { get; set; }
+
+    /// <summary>Whether the response may have pinned batches.</summary>
+    internal bool TakesPinned { get; set; }
 
     /// <summary>What to load when the answer has been sent. Null if there is nothing.</summary>
     internal INextRead? Next { get; set; }
@@ -210,10 +225,19 @@ public sealed class PartitionFetch
         Bytes += slice.Length;
     }
 
+    /// <summary>Adds the first bytes of a range, and takes it over.</summary>
+    internal void Add(PinnedRange range, int bytes)
+    {
+        (_pinned ??= []).Add(new PinnedPiece(Slices.Count, range, bytes));
+        Hold?.Enter(bytes);
+        (Bytes, PinnedBytes) = (Bytes + bytes, PinnedBytes + bytes);
+    }
+
     /// <summary>Lengthens the last slice, if this one follows it in the same buffer. It then needs no reference of its own.</summary>
     internal bool TryExtend(BufferSlice slice)
     {
-        if (_slices is not [.., var last] || last.Owner != slice.Owner || last.Offset + last.Length != slice.Offset)
+        if (_slices is not [.., var last] || last.Owner != slice.Owner || last.Offset + last.Length != slice.Offset
+            || _pinned?[^1].Index == _slices.Count)
         {
             return false;
         }
@@ -226,7 +250,7 @@ public sealed class PartitionFetch
     /// <returns>The bytes of the buffers that no other answer uses.</returns>
     internal long LeaveBuffers()
     {
-        long bytes = 0;
+        long bytes = Hold is null ? 0 : PinnedBytes;
         for (int i = 0; Hold is not null && i < (_slices?.Count ?? 0); i++)
         {
             if (i == 0 || _slices![i].Owner != _slices[i - 1].Owner)
@@ -247,10 +271,11 @@ public sealed class PartitionFetch
 
     internal void Release()
     {
+        _pinned?.ForEach(static piece => piece.Range.Dispose());
+        (_pinned, PinnedBytes, Bytes) = (null, 0, 0);
         if (_slices is { } slices)
         {
             _slices = null;
-            Bytes = 0;
             foreach (BufferSlice slice in slices)
             {
                 slice.Owner.Release();

@@ -69,6 +69,9 @@ internal sealed class FetchHold(int bytesMax) : IDisposable
     /// <summary>Counts a buffer.</summary>
     public void Enter(SharedBuffer buffer) => Bytes += buffer.EnterAnswer();
 
+    /// <summary>Counts pinned pages.</summary>
+    public void Enter(int bytes) => Bytes += bytes;
+
     /// <summary>Subtracts released bytes.</summary>
     public void Leave(long bytes) => Bytes -= bytes;
 

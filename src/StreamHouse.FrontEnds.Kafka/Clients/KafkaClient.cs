@@ -66,6 +66,9 @@ internal sealed class KafkaClient(KafkaEndpoint listener, IPEndPoint remote, IPE
     public StrayPartitions? Strays =>
         Software?.Librdkafka is null ? null : field ?? LazyInitializer.EnsureInitialized(ref field, () => new(access.Clock));
 
+    /// <summary>Whether the connection can send pages of the page cache.</summary>
+    public bool TakesPinned { get; set; }
+
     /// <summary>Remembers the redirects to cold servers. Only the fetch whose turn it is uses it.</summary>
     public ColdReader? ColdReader { get; set; }
 

@@ -48,6 +48,7 @@ internal sealed class KafkaConnection
         _lastActive = services.Clock.GetTimestamp();
         client.WaitForTurn = _replies.WaitForEarlierAsync;
         client.EndConnection = End;
+        client.TakesPinned = transport.SendsPinned;
     }
 
     /// <summary>The client.</summary>

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using StreamHouse.Contracts.Buffers;
 using StreamHouse.FrontEnds.Kafka.Polling;
 using StreamHouse.FrontEnds.Kafka.Replies;
 
@@ -13,6 +14,8 @@ internal sealed class PlainTransport(PolledSocket socket) : Transport
     // Below Linux's IOV_MAX of 1024, so that a single call stays short.
     private const int CallPiecesMax = 256;
     private const int CallBytesMax = 1 << 20;
+
+    public override bool SendsPinned => true;
 
     public override ValueTask<int> ReceiveAsync(Memory<byte> buffer, bool isRest)
     {
@@ -28,7 +31,7 @@ internal sealed class PlainTransport(PolledSocket socket) : Transport
 
     public override ValueTask SendAsync(ReplyBuffer pieces)
     {
-        if (pieces.Pieces.Count > 1 || pieces.Bytes > ShortBytes)
+        if (pieces.Pieces.Count > 1 || pieces.Pinned.Count > 0 || pieces.Bytes > ShortBytes)
         {
             return SendManyAsync(pieces);
         }
@@ -77,16 +80,44 @@ internal sealed class PlainTransport(PolledSocket socket) : Transport
             await EventLoop.LeaveAsync();
         }
         int next = 0;
-        while (next < pieces.Pieces.Count)
+        for (int i = 0; i < pieces.Pinned.Count; i++)
         {
-            int sent = TrySend(pieces.Pieces, next, offset);
+            PinnedPiece pinned = pieces.Pinned[i];
+            await SendCopiesAsync(pieces, next, pinned.Index, offset: 0, hasMore: true).ConfigureAwait(false);
+            await SendPinnedAsync(pieces, pinned).ConfigureAwait(false);
+            next = pinned.Index;
+        }
+        await SendCopiesAsync(pieces, next, pieces.Pieces.Count, offset, hasMore: false).ConfigureAwait(false);
+    }
+
+    private async ValueTask SendPinnedAsync(ReplyBuffer pieces, PinnedPiece pinned)
+    {
+        for (int done = 0; done < pinned.Bytes;)
+        {
+            (SafeHandle pipe, int bytes) = pinned.Range.FindPipe(done);
+            int sent = socket.TrySend(pipe, Math.Min(bytes, pinned.Bytes - done));
             if (sent < 0)
             {
                 await socket.WaitWritableOnPoolAsync().ConfigureAwait(false);
                 continue;
             }
             pieces.NoteProgress(sent);
-            for (; next < pieces.Pieces.Count && sent >= pieces.Pieces[next].Count - offset; next++)
+            done += sent;
+        }
+    }
+
+    private async ValueTask SendCopiesAsync(ReplyBuffer pieces, int next, int end, int offset, bool hasMore)
+    {
+        while (next < end)
+        {
+            int sent = TrySend(pieces.Pieces, next, end, offset, hasMore);
+            if (sent < 0)
+            {
+                await socket.WaitWritableOnPoolAsync().ConfigureAwait(false);
+                continue;
+            }
+            pieces.NoteProgress(sent);
+            for (; next < end && sent >= pieces.Pieces[next].Count - offset; next++)
             {
                 sent -= pieces.Pieces[next].Count - offset;
                 offset = 0;
@@ -103,9 +134,9 @@ internal sealed class PlainTransport(PolledSocket socket) : Transport
         }
     }
 
-    private unsafe int TrySend(IReadOnlyList<ArraySegment<byte>> pieces, int next, int offset)
+    private unsafe int TrySend(IReadOnlyList<ArraySegment<byte>> pieces, int next, int end, int offset, bool hasMore)
     {
-        Span<SocketCalls.Piece> sending = stackalloc SocketCalls.Piece[Math.Min(CallPiecesMax, pieces.Count - next)];
+        Span<SocketCalls.Piece> sending = stackalloc SocketCalls.Piece[Math.Min(CallPiecesMax, end - next)];
         Span<GCHandle> pins = stackalloc GCHandle[sending.Length];
         int count = 0;
         try
@@ -119,7 +150,7 @@ internal sealed class PlainTransport(PolledSocket socket) : Transport
                 pins[count] = GCHandle.Alloc(piece.Array, GCHandleType.Pinned);
                 sending[count] = new() { Start = (byte*)pins[count].AddrOfPinnedObject() + piece.Offset, Bytes = (nuint)taken };
             }
-            return socket.TrySend(sending[..count]);
+            return socket.TrySend(sending[..count], hasMore);
         }
         finally
         {

@@ -6,6 +6,9 @@ namespace StreamHouse.FrontEnds.Kafka.Connections;
 /// <summary>Sends and receives the bytes of one connection. Allows one receive and one send at the same time.</summary>
 internal abstract class Transport : IDisposable
 {
+    /// <summary>Whether <see cref="SendAsync"/> also sends <see cref="ReplyBuffer.Pinned"/>.</summary>
+    public virtual bool SendsPinned => false;
+
     /// <summary>Shuts down a socket that the client may already have closed.</summary>
     public static void Shutdown(Socket socket, SocketShutdown how)
     {

@@ -50,7 +50,7 @@ internal static class AbortedList
         Span<byte> joined = stackalloc byte[RecordBatchLayout.Records];
         SliceCursor cursor = new(fetch.Slices);
         int met = 0;
-        for (long left = fetch.Bytes; left >= RecordBatchLayout.Records && met < ranks.Length;)
+        for (long left = fetch.Bytes - fetch.PinnedBytes; left >= RecordBatchLayout.Records && met < ranks.Length;)
         {
             RecordBatchView batch = new(cursor.Peek(joined));
             if (batch.IsTransactional && unmet.TryGetValue(batch.ProducerId, out int next) && next >= 0

@@ -120,6 +120,7 @@ internal sealed class FetchApi(
             Budget = _services.Memory,
             ColdReader = limits.FollowsRedirects ? ColdReaderOf(client, limits.Rack) : null,
             ReadsAsFollower = isFromThisZone,
+            TakesPinned = client.TakesPinned,
             IsPolled = limits.Wait > TimeSpan.Zero,
             Isolation = limits.IsReadCommitted ? IsolationLevel.ReadCommitted : IsolationLevel.ReadUncommitted,
         };

@@ -233,11 +233,24 @@ internal sealed class FetchReply : PendingReply
         {
             if (told[i] && fetched[i] is { Bytes: > 0 } records)
             {
-                foreach (BufferSlice slice in records.Slices)
-                {
-                    output.Splice(slice.Memory);
-                }
+                Splice(records, output);
                 output.Splice(frame.Piece(piece++));
+            }
+        }
+    }
+
+    private static void Splice(PartitionFetch records, ReplyBuffer output)
+    {
+        IReadOnlyList<BufferSlice> slices = records.Slices;
+        for (int i = 0, pinned = 0; i <= slices.Count; i++)
+        {
+            for (; pinned < records.Pinned.Count && records.Pinned[pinned].Index == i; pinned++)
+            {
+                output.Splice(records.Pinned[pinned]);
+            }
+            if (i < slices.Count)
+            {
+                output.Splice(slices[i].Memory);
             }
         }
     }

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 
 namespace StreamHouse.FrontEnds.Kafka.Polling;
 
@@ -107,13 +108,25 @@ internal sealed class PolledSocket : IDisposable
 
     /// <summary>Sends as much as the socket accepts without waiting.</summary>
     /// <param name="pieces">The bytes to send. They must be pinned.</param>
+    /// <param name="hasMore">Whether another send follows at once, so that both can share a packet.</param>
     /// <returns>Number of bytes sent; negative if there is no room.</returns>
     /// <exception cref="IOException">The connection broke.</exception>
     /// <exception cref="ObjectDisposedException">The socket was closed locally.</exception>
-    public int TrySend(ReadOnlySpan<SocketCalls.Piece> pieces)
+    public int TrySend(ReadOnlySpan<SocketCalls.Piece> pieces, bool hasMore = false)
     {
         _writable.Tried();
-        return SocketCalls.Send(_handle, pieces);
+        return SocketCalls.Send(_handle, pieces, hasMore);
+    }
+
+    /// <summary>Does the same for the next bytes of a pipe, which has them all. The socket takes its pages without a copy.</summary>
+    public int TrySend(SafeHandle pipe, int bytes)
+    {
+        if (_socket.Blocking)
+        {
+            _socket.Blocking = false;
+        }
+        _writable.Tried();
+        return SocketCalls.Splice(pipe, _handle, bytes);
     }
 
     /// <summary>Closes the socket. Waiting users notice at their next attempt.</summary>

@@ -27,6 +27,8 @@ internal static unsafe partial class SocketCalls
     private const int CloseOnExec = 0x80000;
     private const int DoNotWait = 0x40;
     private const int NoSignal = 0x4000;
+    private const int More = 0x8000;
+    private const uint PipeDoesNotWait = 2;
     private const int Interrupted = 4;
     private const int WouldBlock = 11;
 
@@ -117,7 +119,7 @@ internal static unsafe partial class SocketCalls
     /// <returns>Number of bytes sent; negative if there is no room.</returns>
     /// <exception cref="IOException">The connection broke.</exception>
     /// <exception cref="ObjectDisposedException">The socket was closed.</exception>
-    public static int Send(SafeSocketHandle socket, ReadOnlySpan<Piece> pieces)
+    public static int Send(SafeSocketHandle socket, ReadOnlySpan<Piece> pieces, bool hasMore = false)
     {
         fixed (Piece* first = pieces)
         {
@@ -125,11 +127,23 @@ internal static unsafe partial class SocketCalls
             nint sent;
             do
             {
-                sent = SendMessage(socket, &message, DoNotWait | NoSignal);
+                sent = SendMessage(socket, &message, DoNotWait | NoSignal | (hasMore ? More : 0));
             }
             while (sent < 0 && Marshal.GetLastPInvokeError() == Interrupted);
             return Transferred("sendmsg", sent);
         }
+    }
+
+    /// <summary>Moves bytes from a pipe to a socket, like <see cref="Send"/>. Only this call needs a socket that is not blocking.</summary>
+    public static int Splice(SafeHandle pipe, SafeSocketHandle socket, int bytes)
+    {
+        nint sent;
+        do
+        {
+            sent = SplicePages(pipe, null, socket, null, (nuint)bytes, PipeDoesNotWait);
+        }
+        while (sent < 0 && Marshal.GetLastPInvokeError() == Interrupted);
+        return sent == 0 ? throw new IOException("splice: the pipe has lost bytes") : Transferred("splice", sent);
     }
 
     private static int Transferred(string call, nint bytes)
@@ -170,6 +184,9 @@ internal static unsafe partial class SocketCalls
 
     [LibraryImport("libc", EntryPoint = "sendmsg", SetLastError = true)]
     private static partial nint SendMessage(SafeSocketHandle socket, Message* message, int flags);
+
+    [LibraryImport("libc", EntryPoint = "splice", SetLastError = true)]
+    private static partial nint SplicePages(SafeHandle pipe, long* from, SafeSocketHandle socket, long* to, nuint bytes, uint flags);
 
     /// <summary><c>struct iovec</c>. The memory must be pinned.</summary>
     internal struct Piece

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using StreamHouse.Contracts.Buffers;
 using StreamHouse.Kafka;
 
 namespace StreamHouse.FrontEnds.Kafka.Replies;
@@ -12,8 +13,9 @@ internal sealed class ReplyBuffer(Action<long> onProgress)
 {
     private const int KeptPieces = 256;
 
-    private readonly List<(int Position, ArraySegment<byte> Bytes)> _splices = [];
+    private readonly List<(int Position, ArraySegment<byte> Bytes, PinnedRange? Range, int RangeBytes)> _splices = [];
     private readonly List<ArraySegment<byte>> _pieces = [];
+    private List<PinnedPiece>? _pinned;
     private KafkaBuffer? _fields;
 
     /// <summary>The buffer for fields.</summary>
@@ -25,8 +27,11 @@ internal sealed class ReplyBuffer(Action<long> onProgress)
     /// <summary>Number of bytes spliced.</summary>
     public long SplicedBytes { get; private set; }
 
-    /// <summary>All bytes in order. Available after <see cref="Seal"/>.</summary>
+    /// <summary>The bytes in memory, in order. Available after <see cref="Seal"/>.</summary>
     public IReadOnlyList<ArraySegment<byte>> Pieces => _pieces;
+
+    /// <summary>The bytes in the page cache, which belong between <see cref="Pieces"/>. Available after <see cref="Seal"/>.</summary>
+    public IReadOnlyList<PinnedPiece> Pinned => _pinned ?? (IReadOnlyList<PinnedPiece>)[];
 
     /// <summary>Reports that the client has received bytes.</summary>
     public void NoteProgress(long bytes) => onProgress(bytes);
@@ -41,12 +46,19 @@ internal sealed class ReplyBuffer(Action<long> onProgress)
         SplicedBytes += piece.Count;
         int position = _fields?.Length ?? 0;
         // Consecutive batches are often adjacent in memory. Merge them into one piece instead of thousands.
-        if (_splices.Count > 0 && _splices[^1] is var (at, last) && at == position && last.Array == piece.Array && last.Offset + last.Count == piece.Offset)
+        if (_splices is [.., var (at, last, _, _)] && at == position && last.Array == piece.Array && last.Offset + last.Count == piece.Offset)
         {
-            _splices[^1] = (position, new ArraySegment<byte>(piece.Array!, last.Offset, last.Count + piece.Count));
+            _splices[^1] = (position, new ArraySegment<byte>(piece.Array!, last.Offset, last.Count + piece.Count), null, 0);
             return;
         }
-        _splices.Add((position, piece));
+        _splices.Add((position, piece, null, 0));
+    }
+
+    /// <summary>Does the same for bytes in the page cache.</summary>
+    public void Splice(PinnedPiece piece)
+    {
+        SplicedBytes += piece.Bytes;
+        _splices.Add((_fields?.Length ?? 0, default, piece.Range, piece.Bytes));
     }
 
     /// <summary>Puts the pieces in order. Nothing may be added until <see cref="Clear"/>.</summary>
@@ -54,10 +66,14 @@ internal sealed class ReplyBuffer(Action<long> onProgress)
     {
         ReadOnlyMemory<byte> fields = _fields?.WrittenMemory ?? default;
         int from = 0;
-        foreach ((int position, ArraySegment<byte> bytes) in _splices)
+        foreach ((int position, ArraySegment<byte> bytes, PinnedRange? range, int rangeBytes) in _splices)
         {
             Add(fields[from..position]);
-            _pieces.Add(bytes);
+            Add(bytes);
+            if (range is not null)
+            {
+                (_pinned ??= []).Add(new PinnedPiece(_pieces.Count, range, rangeBytes));
+            }
             from = position;
         }
         Add(fields[from..]);
@@ -67,7 +83,7 @@ internal sealed class ReplyBuffer(Action<long> onProgress)
     public void Clear()
     {
         _fields?.Dispose();
-        _fields = null;
+        (_fields, _pinned) = (null, null);
         _splices.Clear();
         _pieces.Clear();
         SplicedBytes = 0;

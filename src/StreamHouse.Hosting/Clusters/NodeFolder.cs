@@ -18,7 +18,7 @@ internal sealed class NodeFolder(DataFolder folder, FolderStoreOptions objects, 
 
     private const int LogFileBytes = 4 << 20;
 
-    private readonly FolderObjectStore _objects = new(objects with { Path = folder.PathOf("objects") }, folder.Platform);
+    private readonly FolderObjectStore _objects = new(objects with { Path = folder.PathOf("objects") }, folder.Platform) { CachesWrites = true };
     private readonly DriveInfo _disk = new(folder.Path);
 
     public string Path => folder.Path;

@@ -80,7 +80,7 @@ internal sealed record ServerStores(IMetadataStore Metadata, IAccessStore Access
             return store;
         }
         FolderObjectStore objects = undo.Keep(
-            new FolderObjectStore(settings.Get<FolderStoreOptions>() with { Path = folder!.PathOf("objects") }, folder.Platform));
+            new FolderObjectStore(settings.Get<FolderStoreOptions>() with { Path = folder!.PathOf("objects") }, folder.Platform) { CachesWrites = true });
         await objects.CheckAsync(ct);
         return objects;
     }

@@ -39,7 +39,7 @@ internal sealed class CopyCalls(NodeCalls calls, ICopyStore rows, CopyHolder? ho
     {
         if (IsHere(node))
         {
-            return await holder!.StoreAsync(copy, content.Pieces, ct);
+            return await holder!.StoreOwnAsync(copy, content.Pieces, ct);
         }
         (CallTarget to, TimeSpan limit) = (calls.Find(node), TimeFor(copy.Bytes, WriteTimeout));
         return await CopyRecipes.SendAsync(copy, content, (recipe, rest) => calls.AskAsync<RecipeOutcome>(to, CallNames.BuildCopy, recipe, rest, limit, ct))

@@ -33,11 +33,45 @@ internal sealed class CopyHolder(INodeFolder folder, ICopyStore rows, RosterBook
 
     /// <summary>Syncs and registers a copy of a new object. The content has the row's checksum.</summary>
     /// <returns>False if another PUT has the key.</returns>
-    public Task<bool> StoreAsync(CopyRow copy, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct) => _gates.RunAsync(copy.Key, async () =>
+    public Task<bool> StoreAsync(CopyRow copy, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct) =>
+        _gates.RunAsync(copy.Key, () => StoreHeldAsync(copy, content, isOwn: false, ct));
+
+    /// <summary>Does the same for a PUT of this node. It leads the object's partitions, so their consumers will read this copy.</summary>
+    public Task<bool> StoreOwnAsync(CopyRow copy, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct) =>
+        _gates.RunAsync(copy.Key, () => StoreHeldAsync(copy, content, isOwn: true, ct));
+
+    /// <summary>Makes a copy of an existing object, or replaces a damaged one.</summary>
+    /// <param name="key">The object.</param>
+    /// <param name="fetch">Returns the verified content from another node. Null if the object is gone.</param>
+    /// <param name="ct">Cancels the call.</param>
+    public async Task<bool> RepairAsync(string key, Func<Task<PooledBytes?>> fetch, CancellationToken ct)
+    {
+        // The fetch runs outside the gate, because it may make other nodes check their copies of the key.
+        using PooledBytes? content = await fetch();
+        return content is not null && await _gates.RunAsync(key, async () =>
+        {
+            if (!await TryPutAsync(key, [content.Memory], isOwn: false, ct))
+            {
+                if (await ReconcileHeldAsync(key, ct) is { State: CopyState.Sound })
+                {
+                    return true;
+                }
+                await Files.DeleteAsync(key, ct);
+                await Files.PutAsync(key, [content.Memory], ct);
+            }
+            return await RegisterOrDeleteAsync(new(key, book.Id, 0, Crc32C.Compute(content.Memory.Span), content.Length), CopyOrigin.Repair, ct);
+        });
+    }
+
+    /// <summary>Reads the file, and corrects its row. Deletes a marked file.</summary>
+    /// <returns>The row, or null if the node has no file.</returns>
+    public Task<CopyRow?> ReconcileAsync(string key, CancellationToken ct) => _gates.RunAsync(key, () => ReconcileHeldAsync(key, ct));
+
+    private async Task<bool> StoreHeldAsync(CopyRow copy, IReadOnlyList<ReadOnlyMemory<byte>> content, bool isOwn, CancellationToken ct)
     {
         copy = copy with { Node = book.Id };
         NoteNew(copy.Key, false);
-        if (!await TryPutAsync(copy.Key, content, ct))
+        if (!await TryPutAsync(copy.Key, content, isOwn, ct))
         {
             if (await ReconcileHeldAsync(copy.Key, ct) is { } held)
             {
@@ -55,34 +89,7 @@ internal sealed class CopyHolder(INodeFolder folder, ICopyStore rows, RosterBook
         bool isStored = await RegisterOrDeleteAsync(copy, CopyOrigin.Put, ct);
         NoteNew(copy.Key, isStored);
         return isStored;
-    });
-
-    /// <summary>Makes a copy of an existing object, or replaces a damaged one.</summary>
-    /// <param name="key">The object.</param>
-    /// <param name="fetch">Returns the verified content from another node. Null if the object is gone.</param>
-    /// <param name="ct">Cancels the call.</param>
-    public async Task<bool> RepairAsync(string key, Func<Task<PooledBytes?>> fetch, CancellationToken ct)
-    {
-        // The fetch runs outside the gate, because it may make other nodes check their copies of the key.
-        using PooledBytes? content = await fetch();
-        return content is not null && await _gates.RunAsync(key, async () =>
-        {
-            if (!await TryPutAsync(key, [content.Memory], ct))
-            {
-                if (await ReconcileHeldAsync(key, ct) is { State: CopyState.Sound })
-                {
-                    return true;
-                }
-                await Files.DeleteAsync(key, ct);
-                await Files.PutAsync(key, [content.Memory], ct);
-            }
-            return await RegisterOrDeleteAsync(new(key, book.Id, 0, Crc32C.Compute(content.Memory.Span), content.Length), CopyOrigin.Repair, ct);
-        });
     }
-
-    /// <summary>Reads the file, and corrects its row. Deletes a marked file.</summary>
-    /// <returns>The row, or null if the node has no file.</returns>
-    public Task<CopyRow?> ReconcileAsync(string key, CancellationToken ct) => _gates.RunAsync(key, () => ReconcileHeldAsync(key, ct));
 
     private void NoteNew(string key, bool isNew)
     {
@@ -99,7 +106,7 @@ internal sealed class CopyHolder(INodeFolder folder, ICopyStore rows, RosterBook
     private bool HasRoomFor(long bytes) => folder.FreeBytes - bytes >= book.Options.ReservedBytes;
 
     // Equal disks fill together. Without the reserve, all logs would fail at once, and no topic could be deleted.
-    private async Task<bool> TryPutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct)
+    private async Task<bool> TryPutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, bool isOwn, CancellationToken ct)
     {
         if (!HasRoomFor(Math.Max(ReadBytes, content.Sum(static piece => (long)piece.Length))))
         {
@@ -109,7 +116,7 @@ internal sealed class CopyHolder(INodeFolder folder, ICopyStore rows, RosterBook
         }
         try
         {
-            await Files.PutAsync(key, content, ct);
+            await (isOwn ? Files.PutAsync(key, content, ct) : Files.PutColdAsync(key, content, progress: null, ct));
             return true;
         }
         catch (ObjectExistsException)

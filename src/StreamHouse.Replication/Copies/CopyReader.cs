@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts.Buffers;
 using StreamHouse.Replication.Rosters;
 
 namespace StreamHouse.Replication.Copies;
@@ -68,6 +69,17 @@ internal sealed class CopyReader(CopyCalls calls, ICopyStore rows, RosterBook bo
                 faults.Remove(book.Id);
             }
         }
+    }
+
+    /// <summary>Pins a range of this node's copy, if that is known to be sound.</summary>
+    public PinnedRange? TryPin(string key, long position, int length)
+    {
+        bool? isSound;
+        lock (_lock)
+        {
+            isSound = _doubts.ContainsKey(key) ? false : _cached.GetValueOrDefault(key)?.Any(copy => copy.Node == book.Id && copy.State == CopyState.Sound);
+        }
+        return calls.Holder is { } holder && (isSound ?? holder.HasNewCopy(key)) ? holder.Files.TryPin(key, position, length) : null;
     }
 
     /// <summary>Makes all nodes check their copies of a key. Reads of it wait for that, and then follow the rows.</summary>

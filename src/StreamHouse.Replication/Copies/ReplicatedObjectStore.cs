@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts.Buffers;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Replication.Rosters;
 
@@ -48,6 +49,8 @@ internal sealed class ReplicatedObjectStore(CopyWriter writer, CopyReader reader
             await TranslateAsync(holder.ReconcileAsync(key, ct));
         }
     }
+
+    public PinnedRange? TryPin(string key, long position, int length) => reader.TryPin(key, position, length);
 
     public void ReportDamage(string key) => reader.Doubt(key);
 

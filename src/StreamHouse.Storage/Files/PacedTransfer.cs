@@ -16,6 +16,9 @@ internal sealed class PacedTransfer(DiskTurns turns)
     /// </summary>
     public bool HasIdleDisk { get; private set; }
 
+    /// <summary>Whether appends wait for uploads.</summary>
+    public bool IsAwaited => turns.AreUploadsAwaited();
+
     /// <summary>Returns the size of the next step, which is aligned if the wanted size is. The caller prepares the step before its turn.</summary>
     public int NextStep(int wanted) =>
         turns.IsPacing ? Math.Min(wanted, AlignedMemory.RoundDown((int)Math.Clamp(_owedBytes, turns.StepBytesMin, int.MaxValue))) : wanted;

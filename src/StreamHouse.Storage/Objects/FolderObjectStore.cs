@@ -14,6 +14,7 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
     private readonly string _root;
     private readonly FolderWriter _writer;
     private readonly FolderReader _reader;
+    private readonly CachedFiles _cached = new(CachedFiles.UsualBytesMax);
     private readonly OpenFiles _open = new(TimeProvider.System);
     private readonly FolderThreads _reads;
     private readonly FolderThreads _writes;
@@ -35,11 +36,12 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
         }
         _root = Path.GetFullPath(options.Path);
         _writer = new FolderWriter(platform.Files(), _root, AlignedMemory.RoundDown(options.WriteChunkBytes), Turns);
-        _reader = new FolderReader(platform.Files(), _root, Turns, _open, TimeProvider.System);
         if (prepare)
         {
             FolderErrors.Wrap("prepare", _root, _writer.Prepare);
         }
+        PageCache? pages = platform == Platform.Portable ? null : PageCache.TryCreate(_root);
+        _reader = new FolderReader(platform.Files(), _root, Turns, _open, TimeProvider.System) { Pages = pages };
         _reads = new FolderThreads("objects-read", options.ReadThreads, options.QueuedCallsMax);
         _writes = new FolderThreads("objects-write", options.WriteThreads, options.QueuedCallsMax);
         _others = new FolderThreads("objects-other", 1, options.QueuedCallsMax);
@@ -54,6 +56,9 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
     /// <summary>Give this to a node log on the same disk.</summary>
     public DiskTurns Turns { get; } = new(TimeProvider.System);
 
+    /// <summary>Whether new objects stay in the page cache for their consumers, unless appends wait for them (ADR 11).</summary>
+    public bool CachesWrites { get; init; }
+
     /// <summary>Opens a folder that a running server may own, or that does not exist. The caller must only read and list.</summary>
     public static FolderObjectStore OpenForReading(FolderStoreOptions options) => new(options, Platform.Native, prepare: false);
 
@@ -62,17 +67,20 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
         PutAsync(key, content, progress: null, ct);
 
     /// <inheritdoc/>
-    public Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct)
+    public Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct) =>
+        PutAsync(key, content, progress, CachesWrites && _reader.Pages is not null ? _cached : null, ct);
+
+    /// <inheritdoc/>
+    public Task PutColdAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct) =>
+        PutAsync(key, content, progress, cached: null, ct);
+
+    /// <inheritdoc/>
+    public PinnedRange? TryPin(string key, long position, int length)
     {
         ObjectKey.ThrowIfInvalid(key);
-        ArgumentNullException.ThrowIfNull(content);
-        return _writes.RunAsync(
-            () => FolderErrors.Wrap("store", key, () =>
-            {
-                _writer.Put(key, content, progress, ct);
-                return true;
-            }),
-            ct);
+        ArgumentOutOfRangeException.ThrowIfNegative(position);
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(length);
+        return _reader.TryPin(key, position, length);
     }
 
     /// <inheritdoc/>
@@ -125,5 +133,18 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
         _reads.Dispose();
         _others.Dispose();
         _open.Dispose();
+    }
+
+    private Task<bool> PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CachedFiles? cached, CancellationToken ct)
+    {
+        ObjectKey.ThrowIfInvalid(key);
+        ArgumentNullException.ThrowIfNull(content);
+        return _writes.RunAsync(
+            () => FolderErrors.Wrap("store", key, () =>
+            {
+                _writer.Put(key, content, progress, cached, ct);
+                return true;
+            }),
+            ct);
     }
 }

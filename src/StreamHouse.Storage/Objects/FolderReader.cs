@@ -8,8 +8,8 @@ using StreamHouse.Storage.Files.Systems;
 namespace StreamHouse.Storage.Objects;
 
 /// <summary>
-/// Reads for the folder store. It bypasses the page cache, because filling cache pages costs more than reading a fast disk again. While the disk is
-/// slow, it uses the page cache (ADR 11). Blocking; safe for concurrent use.
+/// Reads for the folder store. It does not fill the page cache, because that costs more than reading a fast disk again. While the disk is slow, it
+/// does (ADR 11). Blocking; safe for concurrent use.
 /// </summary>
 internal sealed class FolderReader(DurableFiles files, string root, DiskTurns turns, OpenFiles open, TimeProvider clock)
 {
@@ -18,10 +18,21 @@ internal sealed class FolderReader(DurableFiles files, string root, DiskTurns tu
     private readonly ConcurrentBag<Memory<byte>> _steps = [];
     private readonly DiskSpeed _disk = new(clock);
 
+    /// <summary>Null if nothing is known about the page cache.</summary>
+    public PageCache? Pages { get; init; }
+
+    /// <summary>See <see cref="IObjectStore.TryPin"/>.</summary>
+    /// <remarks>On a slow disk, the blocks that are read ahead fill the page cache. Pinning them would end the reading ahead.</remarks>
+    public PinnedRange? TryPin(string key, long position, int length) => _disk.IsSlow ? null : Pages?.TryPin(Path.Join(root, key), position, length);
+
     /// <summary>See <see cref="IObjectStore.ReadAsync"/>.</summary>
     public int Read(string key, long position, Span<byte> destination)
     {
         string path = Path.Join(root, key);
+        if (Pages is not null && PageCache.TryRead(path, position, destination))
+        {
+            return destination.Length;
+        }
         int done = _disk.IsSlow ? 0 : TryReadDirect(path, position, destination);
         try
         {

@@ -38,7 +38,7 @@ internal sealed class FolderWriter(DurableFiles files, string root, int stepByte
         }
     }
 
-    public void Put(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct)
+    public void Put(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CachedFiles? cached, CancellationToken ct)
     {
         string target = Path.Join(root, key);
         if (File.Exists(target))
@@ -48,7 +48,8 @@ internal sealed class FolderWriter(DurableFiles files, string root, int stepByte
         string temporary = Path.Join(_temporary, Guid.NewGuid().ToString("N"));
         try
         {
-            Write(temporary, content, progress, ct);
+            long total = content.Sum(static piece => (long)piece.Length);
+            Write(temporary, content, total, progress, isCached: total > stepBytes && cached?.TryAdd(target, total) == true, ct);
             MoveIntoPlace(key, temporary, target);
         }
         catch
@@ -91,17 +92,16 @@ internal sealed class FolderWriter(DurableFiles files, string root, int stepByte
         files.SyncData(file, path);
     }
 
-    private void Write(string path, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct)
+    private void Write(string path, IReadOnlyList<ReadOnlyMemory<byte>> content, long total, IProgress<long>? progress, bool isCached, CancellationToken ct)
     {
-        long total = 0;
-        foreach (ReadOnlyMemory<byte> piece in content)
-        {
-            total += piece.Length;
-        }
         Memory<byte> step = _steps.TryTake(out Memory<byte> idle) ? idle : MemoryPages.AllocateForDisk(stepBytes);
         try
         {
-            using ObjectFile file = new(files, path, total, step) { Pace = total > stepBytes ? new PacedTransfer(turns) : null };
+            using ObjectFile file = new(files, path, total, step)
+            {
+                Pace = total > stepBytes ? new PacedTransfer(turns) : null,
+                IsCached = isCached,
+            };
             foreach (ReadOnlyMemory<byte> piece in content)
             {
                 file.Append(piece.Span, ct);

@@ -36,6 +36,9 @@ internal sealed class ObjectFile : IDisposable
     /// <summary>Null if the file is written without pauses.</summary>
     public PacedTransfer? Pace { get; init; }
 
+    /// <summary>Whether the steps stay in the page cache, as long as no append waits for them.</summary>
+    public bool IsCached { get; init; }
+
     /// <summary>Appends bytes. Cancellation takes effect between two writes to disk.</summary>
     public void Append(ReadOnlySpan<byte> bytes, CancellationToken ct)
     {
@@ -52,8 +55,7 @@ internal sealed class ObjectFile : IDisposable
             if (_used == _stepBytes)
             {
                 ct.ThrowIfCancellationRequested();
-                Pace?.WaitForTurn(_used);
-                WriteStep();
+                WriteStep(Pace);
                 if (Pace is { HasIdleDisk: true })
                 {
                     _files.SyncData(_file, _path);
@@ -65,7 +67,7 @@ internal sealed class ObjectFile : IDisposable
     /// <summary>Writes the remaining bytes and makes the file durable.</summary>
     public void Finish()
     {
-        WriteStep();
+        WriteStep(pace: null);
         _files.SyncData(_file, _path);
     }
 
@@ -76,7 +78,25 @@ internal sealed class ObjectFile : IDisposable
         _file.Dispose();
     }
 
-    private void WriteStep()
+    private void WriteStep(PacedTransfer? pace)
+    {
+        if (IsCached && Pace is { IsAwaited: false } && _used > 0)
+        {
+            // Filling the pages needs no disk, so it does not wait for the turn.
+            _files.Write(_file, _step.Span[.._used], _written, _path);
+            pace?.WaitForTurn(_used);
+            _files.WriteBack(_file, _written, _used, _path);
+        }
+        else
+        {
+            pace?.WaitForTurn(_used);
+            WriteDirect();
+        }
+        _written += _used;
+        _used = 0;
+    }
+
+    private void WriteDirect()
     {
         int direct = AlignedMemory.RoundDown(_used);
         if (direct > 0 && _direct?.TryWrite(_step.Span[..direct], _written) != true)
@@ -88,7 +108,5 @@ internal sealed class ObjectFile : IDisposable
             _files.Write(_file, _step.Span[direct.._used], _written + direct, _path);
             _files.WriteBack(_file, _written + direct, _used - direct, _path);
         }
-        _written += _used;
-        _used = 0;
     }
 }
