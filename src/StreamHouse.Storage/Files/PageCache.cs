@@ -15,12 +15,13 @@ internal sealed unsafe partial class PageCache
     private const int PagesMax = 8192;
     private const int PipePagesMax = 256;
 
-    // A new pipe has this size. So there are at most 512 pipes and as many files.
-    private const int PipePagesMin = 16;
+    // Each pipe counts as at least this large, which limits the number of open pipes and files.
+    private const int PipePagesMin = 64;
 
     private const int CloseOnExec = 0x80000;
     private const int SetPipeSize = 1031;
     private const uint SpliceNonBlocking = 2;
+    private const int OpenFilesLimit = 7;
     private const int OpenAt2 = 437;
     private const int AtCurrentFolder = -100;
     private const int ResolveCached = 0x20;
@@ -31,14 +32,11 @@ internal sealed unsafe partial class PageCache
 
     private static readonly int PageBytes = Environment.SystemPageSize;
 
+    private readonly long _pagesMax;
     private int _pages;
 
-    private PageCache()
-    {
-    }
-
-    /// <summary>How many pages the pipes can hold now.</summary>
-    public int Pages => Volatile.Read(ref _pages);
+    // The pipes and their files take at most a thirty-second of the descriptors that the process may have.
+    private PageCache(long descriptorsMax) => _pagesMax = Math.Min(PagesMax, descriptorsMax / 32 / 2 * PipePagesMin);
 
     /// <summary>Returns null unless the folder is on a local file system, and Linux is 5.12 or later.</summary>
     public static PageCache? TryCreate(string folder)
@@ -51,7 +49,8 @@ internal sealed unsafe partial class PageCache
             return null;
         }
         using SafeFileHandle? root = TryOpen("/");
-        return root is null ? null : new PageCache();
+        long* limits = stackalloc long[2];
+        return root is null || getrlimit(OpenFilesLimit, limits) != 0 ? null : new PageCache(limits[0]);
     }
 
     /// <summary>Copies a range if all of it is cached. Otherwise returns false.</summary>
@@ -130,6 +129,9 @@ internal sealed unsafe partial class PageCache
 
     [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int statfs(string path, long* system);
+
+    [LibraryImport("libc")]
+    private static partial int getrlimit(int resource, long* limits);
 
     [LibraryImport("libc")]
     private static partial nint mmap(nint address, nint bytes, int protection, int flags, SafeFileHandle file, long position);
@@ -220,7 +222,7 @@ internal sealed unsafe partial class PageCache
         {
             int* ends = stackalloc int[2];
             _pages += pages;
-            if (Interlocked.Add(ref cache._pages, pages) > PagesMax || pipe2(ends, CloseOnExec) != 0)
+            if (Interlocked.Add(ref cache._pages, pages) > cache._pagesMax || pipe2(ends, CloseOnExec) != 0)
             {
                 return false;
             }

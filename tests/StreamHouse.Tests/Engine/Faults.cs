@@ -1,5 +1,6 @@
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts.Buffers;
 using StreamHouse.Tests.Objects;
 
 namespace StreamHouse.Tests.Engine;
@@ -186,6 +187,11 @@ internal sealed class FaultyObjectStore(MemoryObjectStore inner) : IObjectStore
             throw after;
         }
     }
+
+    /// <summary>Null if no object can be pinned.</summary>
+    public PinnedObjects? Pinned { get; set; }
+
+    public PinnedRange? TryPin(string key, long position, int length) => Pinned?.TryPin(key, inner[key], position, length);
 
     /// <summary>Runs once, before the next read of an object.</summary>
     public Func<Task>? BeforeRead { get; set; }
