@@ -15,7 +15,8 @@ public sealed class PinnedCopyTests
     private const string Metric = "streamhouse_page_cache_read_bytes_total ";
     private const string Topic = "large";
 
-    private static readonly TestSite Site = TestSite.WithoutRetention.With("Tail:RetainedBytesMax=0", "Objects:WriteChunkBytes=65536");
+    private static readonly TestSite Site =
+        TestSite.WithoutRetention.With("Tail:RetainedBytesMax=0", "Objects:WriteChunkBytes=65536", "LocalUploads:FlushInterval=100ms");
     private static readonly byte[] Batch = EngineRig.Batch([new string('v', 600_000)], timestamp: TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds());
 
     public PinnedCopyTests() => Assert.SkipWhen(PageCache.TryCreate(Path.GetTempPath()) is null, "This system cannot pin files.");
@@ -25,7 +26,7 @@ public sealed class PinnedCopyTests
     {
         await using EmbeddedServer server = await Site.StartEmbeddedAsync();
         await using StreamHouseClient client = new(new StreamHouseClientOptions { Addresses = [server.Endpoints.Grpc] });
-        await client.Admin.CreateTopicAsync(new(Topic) { Partitions = 1, Durability = RecordDurability.Object });
+        await client.Admin.CreateTopicAsync(new(Topic) { Partitions = 1 });
         using RawClient kafka = await RawClient.ConnectAsync(System.Net.IPEndPoint.Parse(server.Kafka));
         (await kafka.ProduceAsync(Topic, Batch)).ErrorCode.ShouldBe(KafkaErrorCode.None);
 
@@ -38,7 +39,7 @@ public sealed class PinnedCopyTests
         await using TestCluster cluster = Site.CreateCluster(voters: 3);
         await cluster.FoundAsync();
         await using StreamHouseClient client = cluster.Connect("a");
-        await client.Admin.CreateTopicAsync(new(Topic) { Partitions = 1, Durability = RecordDurability.Object });
+        await client.Admin.CreateTopicAsync(new(Topic) { Partitions = 1 });
         string leader = await WriteAsync(cluster);
         using RawClient kafka = await RawClient.ConnectAsync(System.Net.IPEndPoint.Parse(cluster[leader].Endpoints.Kafka));
         await ShouldPinAsync(kafka, cluster[leader].Endpoints.Http);

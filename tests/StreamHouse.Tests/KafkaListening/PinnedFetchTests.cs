@@ -148,7 +148,14 @@ public sealed class PinnedFetchTests : IAsyncLifetime
         IsolationLevel = isolation,
         MinBytes = 1,
         MaxBytes = 50 << 20,
-        Topics = [new() { Name = "t", Partitions = [.. offsets.Select((at, i) => new FetchRequest.Partition { PartitionIndex = i, FetchOffset = at, PartitionMaxBytes = bytesMax })] }],
+        Topics =
+        [
+            new()
+            {
+                Name = "t",
+                Partitions = [.. offsets.Select((at, i) => new FetchRequest.Partition { PartitionIndex = i, FetchOffset = at, PartitionMaxBytes = bytesMax })],
+            },
+        ],
     };
 
     private static async Task ReadAllAsync(RawClient client, int bytesMax, short version = 12)
