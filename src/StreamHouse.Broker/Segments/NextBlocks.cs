@@ -55,6 +55,10 @@ internal sealed class NextBlocks(SegmentCache cache, SegmentRow row, long from, 
         {
             return;
         }
+        if (WasPinned && stop.Position < row.Length)
+        {
+            cache.TryReadAhead(cache.SourceOf(row, IsScattered), row.Position + stop.Position);
+        }
         Load();
         try
         {

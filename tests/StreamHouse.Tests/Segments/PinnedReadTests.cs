@@ -67,11 +67,10 @@ public sealed class PinnedReadTests : IDisposable
         {
             BytesOf(smaller).ShouldBe(_batches[3]);
         }
-        (await ReadAsync(8, 3 * BatchBytes)).Dispose();
-        (await ReadAsync(10, 3 * BatchBytes)).Dispose();
-        using FetchResult earlier = await ReadAsync(16, 3 * BatchBytes, end: 18);
+        (await ReadAsync(0, 3 * BatchBytes)).Dispose();
+        using FetchResult earlier = await ReadAsync(6, 3 * BatchBytes, end: 8);
 
-        BytesOf(earlier).ShouldBe(_batches[8]);
+        BytesOf(earlier).ShouldBe(_batches[3]);
         earlier.Partitions[0].Pinned.ShouldHaveSingleItem();
     }
 
