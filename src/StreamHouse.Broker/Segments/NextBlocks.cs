@@ -26,7 +26,10 @@ internal sealed class NextBlocks(SegmentCache cache, SegmentRow row, long from, 
     public long TailStart { get; init; } = long.MaxValue;
 
     /// <summary>Whether the last read has needed no block.</summary>
-    public bool WasPinned { get; set; }
+    public bool WasPinned { get; private set; }
+
+    /// <summary>Notes that the last read has needed no block, and what its limit was.</summary>
+    public void NotePinned(int bytesMax) => (WasPinned, _bytesMax) = (true, bytesMax);
 
     /// <summary>Includes the following slices, for a fetch that is like the last one.</summary>
     /// <param name="manifest">Has their rows, if they are cached.</param>

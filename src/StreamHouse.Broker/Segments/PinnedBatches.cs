@@ -13,16 +13,15 @@ internal sealed record PinnedBatches(PinnedRange Range, int Bytes, SegmentIndexE
     // The checksum reads the window while it is still in the processor's cache.
     private const int WindowBytes = 128 << 10;
 
-    /// <summary>Pins and verifies the whole batches within a limit.</summary>
+    /// <summary>Pins the bytes of a read. Returns null if they must be read through blocks.</summary>
+    public static PinnedRange? TryPin(IObjectStore store, SegmentRow row, SegmentIndexEntry start, int bytesMax) =>
+        LengthOf(row, start, bytesMax) is >= RecordBatchLayout.Records and int length ? store.TryPin(row.Key, row.Position + start.Position, length) : null;
+
+    /// <summary>Verifies the whole batches in a range of <see cref="TryPin"/>, and takes it over.</summary>
     /// <returns>Null if they must be read through blocks. That path also reports damage.</returns>
-    public static PinnedBatches? TryPin(IObjectStore store, BufferPool pool, SegmentRow row, SegmentIndexEntry start, int bytesMax, long end)
+    public static PinnedBatches? TryVerify(PinnedRange range, BufferPool pool, SegmentRow row, SegmentIndexEntry start, int bytesMax, long end)
     {
-        long rest = row.Length - start.Position;
-        int length = (int)Math.Min(rest, Math.Max(bytesMax, RecordBatchLayout.Records));
-        if (length < RecordBatchLayout.Records || store.TryPin(row.Key, row.Position + start.Position, length) is not { } range)
-        {
-            return null;
-        }
+        int length = LengthOf(row, start, bytesMax);
         SharedBuffer buffer = pool.Rent(WindowBytes);
         PinnedBatches? batches = Verify(new Window(range, length, buffer.Span), row, start, Math.Min(length, bytesMax), end);
         buffer.Release();
@@ -32,6 +31,9 @@ internal sealed record PinnedBatches(PinnedRange Range, int Bytes, SegmentIndexE
         }
         return batches;
     }
+
+    private static int LengthOf(SegmentRow row, SegmentIndexEntry start, int bytesMax) =>
+        (int)Math.Min(row.Length - start.Position, Math.Max(bytesMax, RecordBatchLayout.Records));
 
     private static PinnedBatches? Verify(Window window, SegmentRow row, SegmentIndexEntry start, int bytesMax, long end)
     {

@@ -13,10 +13,6 @@ internal sealed class PinnedReader(IObjectStore store, BufferPool pool, BrokerMe
     /// <summary>Smaller slices and smaller reads are cheaper to copy.</summary>
     public const int BytesMin = 256 << 10;
 
-    // The store pins twice as much. The rest is for responses.
-    private const int PreparedBytesMax = 16 << 20;
-    private const int PreparedMax = 32;
-
     private static readonly TimeSpan PreparedAgeMax = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
@@ -25,7 +21,6 @@ internal sealed class PinnedReader(IObjectStore store, BufferPool pool, BrokerMe
     // The latest reads, in slots that they share. A reader can overtake its own preparation, whose batches would then stay unused.
     private readonly (Place Place, long Number)[] _reads = new (Place, long)[127];
     private long _readCount;
-    private long _preparedBytes;
     private bool _isDisposed;
 
     /// <summary>The number of reads so far.</summary>
@@ -62,13 +57,13 @@ internal sealed class PinnedReader(IObjectStore store, BufferPool pool, BrokerMe
         {
             return null;
         }
-        PinnedBatches? batches = Take(Place.Of(row, start));
-        if (batches is not null && (batches.Bytes > bytesMax || row.BaseOffset + batches.Stop.OffsetDelta > end))
+        Prepared? prepared = Take(Place.Of(row, start));
+        PinnedBatches? batches = prepared?.Batches;
+        if (prepared?.Suits(row, bytesMax, end) != true)
         {
-            batches.Range.Dispose();
-            batches = null;
+            batches?.Range.Dispose();
+            batches = PinnedBatches.TryPin(store, row, start, bytesMax) is { } range ? PinnedBatches.TryVerify(range, pool, row, start, bytesMax, end) : null;
         }
-        batches ??= PinnedBatches.TryPin(store, pool, row, start, bytesMax, end);
         if (batches is null)
         {
             return null;
@@ -103,21 +98,29 @@ internal sealed class PinnedReader(IObjectStore store, BufferPool pool, BrokerMe
             {
                 return _prepared[index].Batches.Stop;
             }
-            if (!HasRoom(bytesMax) || WasRead(place, since))
+            if (WasRead(place, since))
             {
                 return start;
             }
         }
-        if (PinnedBatches.TryPin(store, pool, row, start, bytesMax, long.MaxValue) is not { } batches)
+        if (PinnedBatches.TryPin(store, row, start, bytesMax) is not { } range)
+        {
+            return null;
+        }
+        if (range.IsScarce)
+        {
+            range.Dispose();
+            return start;
+        }
+        if (PinnedBatches.TryVerify(range, pool, row, start, bytesMax, long.MaxValue) is not { } batches)
         {
             return null;
         }
         lock (_lock)
         {
-            if (batches.Bytes > 0 && HasRoom(batches.Bytes) && !WasRead(place, since) && IndexOf(place) < 0)
+            if (batches.Bytes > 0 && !_isDisposed && !WasRead(place, since) && IndexOf(place) < 0)
             {
-                _prepared.Add(new Prepared(place, batches, clock.GetTimestamp()));
-                _preparedBytes += batches.Bytes;
+                _prepared.Add(new Prepared(place, batches, bytesMax, clock.GetTimestamp()));
                 return batches.Stop;
             }
         }
@@ -147,13 +150,11 @@ internal sealed class PinnedReader(IObjectStore store, BufferPool pool, BrokerMe
     private static bool Suits(SegmentRow row) =>
         row is { ByReference: false, Length: >= BytesMin, Position: >= SegmentLayout.HeaderBytes } && row.Length <= row.ObjectBytes - row.Position;
 
-    private bool HasRoom(int bytes) => !_isDisposed && _prepared.Count < PreparedMax && _preparedBytes + bytes <= PreparedBytesMax;
-
     private ref (Place Place, long Number) SlotOf(Place place) => ref _reads[(uint)place.GetHashCode() % _reads.Length];
 
     private bool WasRead(Place place, long since) => SlotOf(place) is var read && read.Place == place && read.Number > since;
 
-    private PinnedBatches? Take(Place place)
+    private Prepared? Take(Place place)
     {
         lock (_lock)
         {
@@ -172,19 +173,18 @@ internal sealed class PinnedReader(IObjectStore store, BufferPool pool, BrokerMe
         return index;
     }
 
-    private PinnedBatches RemoveAt(int index)
+    private Prepared RemoveAt(int index)
     {
-        PinnedBatches batches = _prepared[index].Batches;
+        Prepared prepared = _prepared[index];
         _prepared.RemoveAt(index);
-        _preparedBytes -= batches.Bytes;
-        return batches;
+        return prepared;
     }
 
     private void DropOld()
     {
         while (_prepared.Count > 0 && (_isDisposed || clock.GetElapsedTime(_prepared[0].At) > PreparedAgeMax))
         {
-            RemoveAt(0).Range.Dispose();
+            RemoveAt(0).Batches.Range.Dispose();
         }
     }
 
@@ -193,5 +193,10 @@ internal sealed class PinnedReader(IObjectStore store, BufferPool pool, BrokerMe
         public static Place Of(SegmentRow row, SegmentIndexEntry batch) => new(row.ObjectId, row.Position + batch.Position);
     }
 
-    private readonly record struct Prepared(Place Place, PinnedBatches Batches, long At);
+    private readonly record struct Prepared(Place Place, PinnedBatches Batches, int BytesMax, long At)
+    {
+        /// <summary>Whether a read with these limits would find the same batches.</summary>
+        public bool Suits(SegmentRow row, int bytesMax, long end) =>
+            Batches.Bytes <= bytesMax && row.BaseOffset + Batches.Stop.OffsetDelta <= end && (bytesMax <= BytesMax || Batches.Stop.Position == row.Length);
+    }
 }

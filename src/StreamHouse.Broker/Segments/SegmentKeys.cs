@@ -57,6 +57,13 @@ public static class SegmentKeys
     /// <summary>The prefix of the objects that merging has made.</summary>
     public static string MergedPrefix(Guid clusterId) => $"{DataPrefix(clusterId)}merged/";
 
+    /// <summary>Whether a key is one of <see cref="Merged"/>.</summary>
+    public static bool IsMerged(string key)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        return key.Contains("/data/merged/", StringComparison.Ordinal);
+    }
+
     /// <summary>Key of an object that replaces slices of other objects.</summary>
     public static string Merged(Guid clusterId, DateTimeOffset created, Guid objectId) => string.Create(
         CultureInfo.InvariantCulture, $"{MergedPrefix(clusterId)}{created.UtcDateTime:yyyy'/'MM'/'dd}/{objectId:D}{Extension}");

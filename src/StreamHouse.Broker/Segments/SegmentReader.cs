@@ -211,7 +211,7 @@ public sealed class SegmentReader
         }
         if (stop.Position > start.Position)
         {
-            NoteStop(row, row.Position + start.Position, stop, target).WasPinned = true;
+            NoteStop(row, row.Position + start.Position, stop, target).NotePinned(bytesMax);
         }
         return new SegmentReadResult((int)(stop.Position - start.Position), row.BaseOffset + stop.OffsetDelta);
     }

@@ -11,6 +11,9 @@ public abstract class PinnedRange : IDisposable
     /// <summary>Whether the file was written to or cut since the pages were pinned.</summary>
     public abstract bool HasChanged { get; }
 
+    /// <summary>Whether over half of the store's room for such ranges is in use. A range that no response needs yet should then go.</summary>
+    public abstract bool IsScarce { get; }
+
     /// <summary>Copies bytes of the range. Returns false if the file no longer has them.</summary>
     /// <param name="position">The first byte, counted from the start of the range.</param>
     /// <param name="destination">Is filled completely.</param>

@@ -70,7 +70,7 @@ internal sealed unsafe partial class PageCache
     /// <summary>Returns null if a part of the range is not cached, or if too much is pinned already.</summary>
     public PinnedRange? TryPin(string path, long position, int length)
     {
-        if (TryOpen(path) is not { } file)
+        if (PagesOf(length) > _pagesMax - Volatile.Read(ref _pages) || TryOpen(path) is not { } file)
         {
             return null;
         }
@@ -167,6 +167,8 @@ internal sealed unsafe partial class PageCache
         private int _pages;
 
         public override bool HasChanged => FindLastWrite() is not { } now || now != _written;
+
+        public override bool IsScarce => Volatile.Read(ref cache._pages) > cache._pagesMax / 2;
 
         public bool TryFill()
         {

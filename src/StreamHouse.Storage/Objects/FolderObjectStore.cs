@@ -56,7 +56,7 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
     /// <summary>Give this to a node log on the same disk.</summary>
     public DiskTurns Turns { get; } = new(TimeProvider.System);
 
-    /// <summary>Whether new objects stay in the page cache for their consumers, unless appends wait for them (ADR 11).</summary>
+    /// <summary>Whether new objects stay in the page cache for their consumers, unless they are merged or appends wait for them (ADR 11).</summary>
     public bool CachesWrites { get; init; }
 
     /// <summary>Opens a folder that a running server may own, or that does not exist. The caller must only read and list.</summary>
@@ -68,7 +68,7 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
 
     /// <inheritdoc/>
     public Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct) =>
-        PutAsync(key, content, progress, CachesWrites && _reader.Pages is not null ? _cached : null, ct);
+        PutAsync(key, content, progress, CachesWrites && _reader.Pages is not null && !SegmentKeys.IsMerged(key) ? _cached : null, ct);
 
     /// <inheritdoc/>
     public Task PutColdAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct) =>
@@ -115,7 +115,14 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
     }
 
     /// <inheritdoc/>
-    public void ReportDamage(string key) => _open.CloseAll();
+    public void ReportDamage(string key)
+    {
+        _open.CloseAll();
+        if (_reader.Pages is not null && ObjectKey.IsValid(key))
+        {
+            PageCache.Evict(Path.Join(_root, key));
+        }
+    }
 
     /// <inheritdoc/>
     public Task CheckAsync(CancellationToken ct) => _others.RunAsync(

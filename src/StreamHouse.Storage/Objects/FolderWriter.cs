@@ -49,7 +49,7 @@ internal sealed class FolderWriter(DurableFiles files, string root, int stepByte
         try
         {
             long total = content.Sum(static piece => (long)piece.Length);
-            Write(temporary, content, total, progress, isCached: total > stepBytes && cached?.TryAdd(target, total) == true, ct);
+            Write(temporary, content, total, progress, cached is null ? null : () => cached.TryAdd(target, total), ct);
             MoveIntoPlace(key, temporary, target);
         }
         catch
@@ -92,7 +92,7 @@ internal sealed class FolderWriter(DurableFiles files, string root, int stepByte
         files.SyncData(file, path);
     }
 
-    private void Write(string path, IReadOnlyList<ReadOnlyMemory<byte>> content, long total, IProgress<long>? progress, bool isCached, CancellationToken ct)
+    private void Write(string path, IReadOnlyList<ReadOnlyMemory<byte>> content, long total, IProgress<long>? progress, Func<bool>? cache, CancellationToken ct)
     {
         Memory<byte> step = _steps.TryTake(out Memory<byte> idle) ? idle : MemoryPages.AllocateForDisk(stepBytes);
         try
@@ -100,7 +100,7 @@ internal sealed class FolderWriter(DurableFiles files, string root, int stepByte
             using ObjectFile file = new(files, path, total, step)
             {
                 Pace = total > stepBytes ? new PacedTransfer(turns) : null,
-                IsCached = isCached,
+                TryMakeRoom = cache,
             };
             foreach (ReadOnlyMemory<byte> piece in content)
             {

@@ -19,6 +19,7 @@ internal sealed class ObjectFile : IDisposable
     private readonly DirectFile? _direct;
     private long _written;
     private int _used;
+    private bool? _hasRoom;
     private int _stepBytes;
 
     /// <param name="files">The system's files.</param>
@@ -36,8 +37,8 @@ internal sealed class ObjectFile : IDisposable
     /// <summary>Null if the file is written without pauses.</summary>
     public PacedTransfer? Pace { get; init; }
 
-    /// <summary>Whether the steps stay in the page cache, as long as no append waits for them.</summary>
-    public bool IsCached { get; init; }
+    /// <summary>Asks once for room in the page cache. If there is some, a paced file leaves those steps there that no append waits for.</summary>
+    public Func<bool>? TryMakeRoom { get; init; }
 
     /// <summary>Appends bytes. Cancellation takes effect between two writes to disk.</summary>
     public void Append(ReadOnlySpan<byte> bytes, CancellationToken ct)
@@ -80,7 +81,7 @@ internal sealed class ObjectFile : IDisposable
 
     private void WriteStep(PacedTransfer? pace)
     {
-        if (IsCached && Pace is { IsAwaited: false } && _used > 0)
+        if (Pace is { IsAwaited: false } && _used > 0 && (_hasRoom ??= TryMakeRoom?.Invoke() ?? false))
         {
             // Filling the pages needs no disk, so it does not wait for the turn.
             _files.Write(_file, _step.Span[.._used], _written, _path);

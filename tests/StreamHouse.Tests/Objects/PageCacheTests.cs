@@ -64,6 +64,16 @@ public sealed class PageCacheTests : IDisposable
     }
 
     [Fact]
+    public async Task Object_is_read_from_the_disk_after_a_report_of_damage()
+    {
+        await PutAsync("a");
+
+        _store.ReportDamage("a");
+
+        IsCached("a", MiB, 1).ShouldBeFalse();
+    }
+
+    [Fact]
     public async Task Nothing_is_pinned_of_a_missing_object_or_beyond_the_end()
     {
         await PutAsync("a");

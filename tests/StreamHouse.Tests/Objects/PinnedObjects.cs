@@ -62,6 +62,8 @@ internal sealed class PinnedObjects : IDisposable
 
         public override bool HasChanged => range.HasChanged;
 
+        public override bool IsScarce => range.IsScarce;
+
         public override bool TryRead(int position, Span<byte> destination) => range.TryRead(position, destination);
 
         public override (SafeHandle Pipe, int Bytes) FindPipe(int position)
