@@ -180,9 +180,6 @@ internal sealed class CopyHolder(INodeFolder folder, ICopyStore rows, RosterBook
     {
         using PooledBytes buffer = new(ReadBytes);
         (uint checksum, long bytes) = (0, 0);
-
-        // The store then forgets what it has cached of the file, so the check sees the disk.
-        Files.ReportDamage(key);
         try
         {
             int read;

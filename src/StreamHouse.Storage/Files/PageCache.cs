@@ -6,7 +6,7 @@ using StreamHouse.Contracts.Buffers;
 namespace StreamHouse.Storage.Files;
 
 /// <summary>
-/// Reads and pins ranges of files that are in Linux's page cache. A pipe refers to their pages, and the kernel evicts no page with such a
+/// Pins ranges of files that are in Linux's page cache. A pipe refers to their pages, and the kernel evicts no page with such a
 /// reference. No call waits for a disk. Thread-safe.
 /// </summary>
 internal sealed unsafe partial class PageCache
@@ -51,13 +51,6 @@ internal sealed unsafe partial class PageCache
         using SafeFileHandle? root = TryOpen("/");
         long* limits = stackalloc long[2];
         return root is null || getrlimit(OpenFilesLimit, limits) != 0 ? null : new PageCache(limits[0]);
-    }
-
-    /// <summary>Copies a range if all of it is cached. Otherwise returns false.</summary>
-    public static bool TryRead(string path, long position, Span<byte> destination)
-    {
-        using SafeFileHandle? file = TryOpen(path);
-        return file is not null && Contains(file, position, destination.Length) && pread(file, destination, destination.Length, position) == destination.Length;
     }
 
     /// <summary>Frees the pages of a synced file, except the pinned ones. This is only advice, so it never fails.</summary>

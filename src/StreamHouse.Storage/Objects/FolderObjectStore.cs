@@ -115,14 +115,7 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
     }
 
     /// <inheritdoc/>
-    public void ReportDamage(string key)
-    {
-        _open.CloseAll();
-        if (_reader.Pages is not null && ObjectKey.IsValid(key))
-        {
-            PageCache.Evict(Path.Join(_root, key));
-        }
-    }
+    public void ReportDamage(string key) => _open.CloseAll();
 
     /// <inheritdoc/>
     public Task CheckAsync(CancellationToken ct) => _others.RunAsync(

@@ -29,10 +29,6 @@ internal sealed class FolderReader(DurableFiles files, string root, DiskTurns tu
     public int Read(string key, long position, Span<byte> destination)
     {
         string path = Path.Join(root, key);
-        if (Pages is not null && PageCache.TryRead(path, position, destination))
-        {
-            return destination.Length;
-        }
         int done = _disk.IsSlow ? 0 : TryReadDirect(path, position, destination);
         try
         {

@@ -74,10 +74,10 @@ public sealed class CachedWriteTests : IDisposable
             return merged is not null;
         });
 
-        PageCache.TryRead(merged!.FullName, 0, new byte[merged.Length]).ShouldBeFalse($"All {merged.Length} bytes of {merged.Name} are cached.");
+        PinnedObjects.AreCached(merged!.FullName, 0, (int)merged.Length).ShouldBeFalse($"All {merged.Length} bytes of {merged.Name} are cached.");
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    private bool IsCached(string key) => PageCache.TryRead(Path.Join(_folder, key), 0, new byte[MiB]);
+    private bool IsCached(string key) => PinnedObjects.AreCached(Path.Join(_folder, key), 0, MiB);
 }

@@ -64,16 +64,6 @@ public sealed class PageCacheTests : IDisposable
     }
 
     [Fact]
-    public async Task Object_is_read_from_the_disk_after_a_report_of_damage()
-    {
-        await PutAsync("a");
-
-        _store.ReportDamage("a");
-
-        IsCached("a", MiB, 1).ShouldBeFalse();
-    }
-
-    [Fact]
     public async Task Nothing_is_pinned_of_a_missing_object_or_beyond_the_end()
     {
         await PutAsync("a");
@@ -184,7 +174,7 @@ public sealed class PageCacheTests : IDisposable
 
     private string PathOf(string key) => Path.Join(_folder, key);
 
-    private bool IsCached(string key, long position, int length) => PageCache.TryRead(PathOf(key), position, new byte[length]);
+    private bool IsCached(string key, long position, int length) => PinnedObjects.AreCached(PathOf(key), position, length);
 
     private Task PutAsync(string key)
     {

@@ -33,6 +33,13 @@ internal sealed class PinnedObjects : IDisposable
     /// <summary>The size of the ranges that a socket has begun to take.</summary>
     public long SentBytes => Volatile.Read(ref _sentBytes);
 
+    /// <summary>Whether a range of any file is in the page cache.</summary>
+    public static bool AreCached(string path, long position, int length)
+    {
+        using PinnedRange? range = PageCache.TryCreate(Path.GetDirectoryName(path)!)!.TryPin(path, position, length);
+        return range is not null;
+    }
+
     public string PathOf(string key, byte[] content) => _paths.GetOrAdd(key, _ => new(() =>
     {
         string path = Path.Join(_folder, Guid.NewGuid().ToString("N"));
