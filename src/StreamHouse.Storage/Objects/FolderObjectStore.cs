@@ -14,7 +14,7 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
     private readonly string _root;
     private readonly FolderWriter _writer;
     private readonly FolderReader _reader;
-    private readonly CachedFiles _cached = new(CachedFiles.UsualBytesMax);
+    private readonly CachedFiles _cached = new(CachedFiles.UsualBytesMax, TimeProvider.System);
     private readonly OpenFiles _open = new(TimeProvider.System);
     private readonly FolderThreads _reads;
     private readonly FolderThreads _writes;
@@ -56,7 +56,7 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
     /// <summary>Give this to a node log on the same disk.</summary>
     public DiskTurns Turns { get; } = new(TimeProvider.System);
 
-    /// <summary>Whether new objects stay in the page cache for their consumers, unless they are merged or appends wait for them (ADR 11).</summary>
+    /// <summary>Whether new objects may stay in the page cache, while consumers ask for pinned pages (ADR 11).</summary>
     public bool CachesWrites { get; init; }
 
     /// <summary>Opens a folder that a running server may own, or that does not exist. The caller must only read and list.</summary>
@@ -80,6 +80,7 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
         ObjectKey.ThrowIfInvalid(key);
         ArgumentOutOfRangeException.ThrowIfNegative(position);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(length);
+        _cached.NoteDemand();
         return _reader.TryPin(key, position, length);
     }
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using StreamHouse.Client;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
@@ -13,6 +14,7 @@ namespace StreamHouse.Tests.Clusters;
 public sealed class PinnedCopyTests
 {
     private const string Metric = "streamhouse_page_cache_read_bytes_total ";
+    private const string TailMetric = "streamhouse_tail_size_bytes ";
     private const string Topic = "large";
 
     private static readonly TestSite Site =
@@ -28,9 +30,8 @@ public sealed class PinnedCopyTests
         await using StreamHouseClient client = new(new StreamHouseClientOptions { Addresses = [server.Endpoints.Grpc] });
         await client.Admin.CreateTopicAsync(new(Topic) { Partitions = 1 });
         using RawClient kafka = await RawClient.ConnectAsync(System.Net.IPEndPoint.Parse(server.Kafka));
-        (await kafka.ProduceAsync(Topic, Batch)).ErrorCode.ShouldBe(KafkaErrorCode.None);
 
-        await ShouldPinAsync(kafka, server.Endpoints.Http);
+        await WriteUntilPinnedAsync(kafka, server.Endpoints.Http);
     }
 
     [Fact]
@@ -42,16 +43,16 @@ public sealed class PinnedCopyTests
         await client.Admin.CreateTopicAsync(new(Topic) { Partitions = 1 });
         string leader = await WriteAsync(cluster);
         using RawClient kafka = await RawClient.ConnectAsync(System.Net.IPEndPoint.Parse(cluster[leader].Endpoints.Kafka));
-        await ShouldPinAsync(kafka, cluster[leader].Endpoints.Http);
+        long offset = await WriteUntilPinnedAsync(kafka, cluster[leader].Endpoints.Http);
 
-        FileInfo copy = new DirectoryInfo(cluster.Site.PathOf(leader)).GetFiles("*.seg", SearchOption.AllDirectories).MaxBy(file => file.Length)!;
+        FileInfo copy = new DirectoryInfo(cluster.Site.PathOf(leader)).GetFiles("*.seg", SearchOption.AllDirectories).MaxBy(file => file.LastWriteTimeUtc)!;
         await using (FileStream file = copy.Open(FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
         {
             file.Position = 300_000;
             file.WriteByte(0);
         }
 
-        await Eventually.TrueAsync(() => TryReadAsync(kafka));
+        await Eventually.TrueAsync(() => TryReadAsync(kafka, offset));
     }
 
     private static async Task<string> WriteAsync(TestCluster cluster)
@@ -67,17 +68,34 @@ public sealed class PinnedCopyTests
         return name;
     }
 
-    private static async Task ShouldPinAsync(RawClient kafka, string address)
+    private static async Task<long> WriteUntilPinnedAsync(RawClient kafka, string address)
     {
         using HttpClient http = new() { BaseAddress = new Uri(address) };
-        await Eventually.TrueAsync(async () => await TryReadAsync(kafka)
-            && (await http.GetStringAsync("/metrics", Ct)).Split('\n').Single(line => line.StartsWith(Metric, StringComparison.Ordinal)) != $"{Metric}0");
+        long offset = 0;
+
+        // An object is cached only after a consumer has read an earlier one.
+        await Eventually.TrueAsync(async () =>
+        {
+            ProduceResponse.Partition written = await kafka.ProduceAsync(Topic, Batch);
+            written.ErrorCode.ShouldBe(KafkaErrorCode.None);
+            offset = written.BaseOffset;
+            await Eventually.TrueAsync(async () => await TryReadAsync(kafka, offset) && await ReadMetricAsync(http, TailMetric) == 0);
+            await TryReadAsync(kafka, offset);
+            return await ReadMetricAsync(http, Metric) > 0;
+        });
+        return offset;
+    }
+
+    private static async Task<double> ReadMetricAsync(HttpClient http, string name)
+    {
+        string line = (await http.GetStringAsync("/metrics", Ct)).Split('\n').Single(line => line.StartsWith(name, StringComparison.Ordinal));
+        return double.Parse(line[name.Length..], CultureInfo.InvariantCulture);
     }
 
     // A response may be an error, but never has wrong bytes.
-    private static async Task<bool> TryReadAsync(RawClient kafka)
+    private static async Task<bool> TryReadAsync(RawClient kafka, long offset)
     {
-        FetchResponse.Partition read = (await kafka.FetchAsync(RawClient.FetchOf(Topic, 0))).Responses.Single().Partitions.Single();
+        FetchResponse.Partition read = (await kafka.FetchAsync(RawClient.FetchOf(Topic, offset))).Responses.Single().Partitions.Single();
         ReadOnlyMemory<byte> records = read.Records ?? default;
         (records.IsEmpty || records.Span[16..].SequenceEqual(Batch.AsSpan(16))).ShouldBeTrue();
         return !records.IsEmpty;

@@ -1,17 +1,12 @@
-using StreamHouse.Client;
+using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
-using StreamHouse.Kafka;
 using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Objects;
-using StreamHouse.Tests.Engine;
-using StreamHouse.Tests.KafkaListening;
-using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.Tests.Objects;
 
 /// <summary>Which objects stay in the page cache (ADR 11).</summary>
-[Full]
 public sealed class CachedWriteTests : IDisposable
 {
     private const int MiB = 1 << 20;
@@ -27,6 +22,7 @@ public sealed class CachedWriteTests : IDisposable
     public async Task New_object_can_be_pinned_if_it_takes_several_writes(int bytes, bool isPinned)
     {
         using FolderObjectStore store = new(new FolderStoreOptions { Path = _folder }) { CachesWrites = true };
+        store.TryPin("earlier", 0, 1).ShouldBeNull();
 
         await store.PutAsync("a", [new byte[bytes]], Ct);
 
@@ -39,7 +35,8 @@ public sealed class CachedWriteTests : IDisposable
     {
         DiskTurns turns = new(TimeProvider.System);
         FolderWriter writer = new(Platform.Native.Files(), _folder, MiB, turns);
-        CachedFiles cached = new(4 * MiB);
+        CachedFiles cached = new(4 * MiB, TimeProvider.System);
+        cached.NoteDemand();
         writer.Prepare();
         writer.Put("a", [new byte[2 * MiB]], null, cached, Ct);
         IsCached("a").ShouldBeTrue();
@@ -54,27 +51,15 @@ public sealed class CachedWriteTests : IDisposable
     [Fact]
     public async Task Merged_objects_pass_the_page_cache()
     {
-        TestSite site = TestSite.WithoutRetention.In(_folder)
-            .With("Objects:WriteChunkBytes=65536", "Merging:Interval=1s", "Merging:ObjectsMin=4");
-        await using EmbeddedServer server = await site.StartEmbeddedAsync();
-        await using StreamHouseClient client = new(new StreamHouseClientOptions { Addresses = [server.Endpoints.Grpc] });
-        await client.Admin.CreateTopicAsync(new("t") { Partitions = 1, Durability = RecordDurability.Object });
-        using RawClient kafka = await RawClient.ConnectAsync(System.Net.IPEndPoint.Parse(server.Kafka));
-        byte[] batch = EngineRig.Batch([new string('v', 30_000)], timestamp: TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds());
-        for (int i = 0; i < 4; i++)
-        {
-            (await kafka.ProduceAsync("t", batch)).ErrorCode.ShouldBe(KafkaErrorCode.None);
-        }
-        FileInfo? merged = null;
+        using FolderObjectStore store = new(new FolderStoreOptions { Path = _folder }) { CachesWrites = true };
+        store.TryPin("earlier", 0, 1).ShouldBeNull();
+        string merged = SegmentKeys.Merged(Guid.NewGuid(), DateTimeOffset.UnixEpoch, Guid.NewGuid());
+        string uploaded = SegmentKeys.Mixed(Guid.NewGuid(), DateTimeOffset.UnixEpoch, Guid.NewGuid());
 
-        await Eventually.TrueAsync(() =>
-        {
-            merged = new DirectoryInfo(_folder).GetFiles("*.seg", SearchOption.AllDirectories)
-                .FirstOrDefault(file => file.FullName.Contains("/merged/", StringComparison.Ordinal) && file.Length > 65536);
-            return merged is not null;
-        });
+        await store.PutAsync(merged, [new byte[2 * MiB]], Ct);
+        await store.PutAsync(uploaded, [new byte[2 * MiB]], Ct);
 
-        PinnedObjects.AreCached(merged!.FullName, 0, (int)merged.Length).ShouldBeFalse($"All {merged.Length} bytes of {merged.Name} are cached.");
+        (IsCached(merged), IsCached(uploaded)).ShouldBe((false, true));
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);

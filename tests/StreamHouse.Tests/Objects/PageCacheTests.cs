@@ -4,6 +4,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Objects;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Objects;
 
@@ -20,6 +21,7 @@ public sealed class PageCacheTests : IDisposable
     {
         new Random(1).NextBytes(_content);
         _store = new(new FolderStoreOptions { Path = _folder }) { CachesWrites = true };
+        _store.TryPin("earlier", 0, 1).ShouldBeNull();
     }
 
     [Theory]
@@ -89,11 +91,16 @@ public sealed class PageCacheTests : IDisposable
     [InlineData("cold")]
     [InlineData("awaited")]
     [InlineData("tool")]
+    [InlineData("no demand")]
     public async Task Other_writes_pass_the_page_cache_and_are_read_from_the_disk(string kind)
     {
         await PutAsync("usual");
         using FolderObjectStore store = new(new FolderStoreOptions { Path = _folder }) { CachesWrites = kind != "tool" };
         store.Turns.AreUploadsAwaited = () => kind == "awaited";
+        if (kind != "no demand")
+        {
+            store.TryPin("earlier", 0, 1).ShouldBeNull();
+        }
 
         await (kind == "cold" ? store.PutColdAsync("a", [_content], null, Ct) : store.PutAsync("a", [_content], Ct));
 
@@ -130,7 +137,8 @@ public sealed class PageCacheTests : IDisposable
     [Fact]
     public async Task New_files_take_the_pages_of_the_oldest()
     {
-        CachedFiles cached = new(2L * _content.Length);
+        CachedFiles cached = new(2L * _content.Length, new ManualTimeProvider());
+        cached.NoteDemand();
         foreach (string key in (string[])["a", "b", "c"])
         {
             cached.TryAdd(PathOf(key), _content.Length).ShouldBeTrue();
@@ -140,6 +148,20 @@ public sealed class PageCacheTests : IDisposable
         cached.TryAdd(PathOf("huge"), (2L * _content.Length) + 1).ShouldBeFalse();
 
         (IsCached("a", 0, 1), IsCached("b", 0, _content.Length), IsCached("c", 0, _content.Length)).ShouldBe((false, true, true));
+    }
+
+    [Fact]
+    public void Caching_ends_ten_minutes_after_the_last_demand()
+    {
+        ManualTimeProvider clock = new();
+        CachedFiles cached = new(MiB, clock);
+        cached.NoteDemand();
+
+        clock.Advance(TimeSpan.FromMinutes(10));
+        cached.TryAdd(PathOf("a"), 1).ShouldBeTrue();
+
+        clock.Advance(TimeSpan.FromSeconds(1));
+        cached.TryAdd(PathOf("b"), 1).ShouldBeFalse();
     }
 
     public void Dispose()
