@@ -60,6 +60,9 @@ internal sealed unsafe partial class PageCache
         _ = file is null ? 0 : posix_fadvise(file, 0, 0, DontNeed);
     }
 
+    /// <summary>Does the same for an open file. Returns false if a page stays, for example because a socket still refers to it.</summary>
+    public static bool TryEvict(SafeFileHandle file, long length) => posix_fadvise(file, 0, 0, DontNeed) == 0 && AreAll(file, 0, length, cached: false);
+
     /// <summary>Returns null if a part of the range is not cached, or if too much is pinned already.</summary>
     public PinnedRange? TryPin(string path, long position, int length)
     {
@@ -68,7 +71,7 @@ internal sealed unsafe partial class PageCache
             return null;
         }
         PipedRange range = new(this, file, position, length);
-        if (Contains(file, position, length) && range.TryFill())
+        if (AreAll(file, position, length, cached: true) && range.TryFill())
         {
             return range;
         }
@@ -76,11 +79,11 @@ internal sealed unsafe partial class PageCache
         return null;
     }
 
-    private static bool Contains(SafeFileHandle file, long position, int length)
+    private static bool AreAll(SafeFileHandle file, long position, long length, bool cached)
     {
         const int StepPages = 1024;
         int skipped = (int)(position % PageBytes);
-        nint bytes = (nint)skipped + length;
+        nint bytes = (nint)(skipped + length);
 
         // The mapping is never touched, so a file that is cut causes no signal.
         nint mapping = mmap(0, bytes, Readable, Shared, file, position - skipped);
@@ -89,14 +92,14 @@ internal sealed unsafe partial class PageCache
             return false;
         }
         Span<byte> states = stackalloc byte[StepPages];
-        bool isCached = true;
-        for (nint at = 0; at < bytes && isCached; at += (nint)StepPages * PageBytes)
+        bool areAll = true;
+        for (nint at = 0; at < bytes && areAll; at += (nint)StepPages * PageBytes)
         {
             nint step = nint.Min(bytes - at, (nint)StepPages * PageBytes);
-            isCached = mincore(mapping + at, step, states) == 0 && !states[..PagesOf(step)].Contains((byte)0);
+            areAll = mincore(mapping + at, step, states) == 0 && !states[..PagesOf(step)].ContainsAnyExcept(cached ? (byte)1 : (byte)0);
         }
         _ = munmap(mapping, bytes);
-        return isCached;
+        return areAll;
     }
 
     private static int PagesOf(long bytes) => (int)((bytes + PageBytes - 1) / PageBytes);

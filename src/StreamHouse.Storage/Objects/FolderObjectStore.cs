@@ -18,6 +18,7 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
     private readonly OpenFiles _open = new(TimeProvider.System);
     private readonly FolderThreads _reads;
     private readonly FolderThreads _writes;
+    private readonly FolderThreads _deletes;
     private readonly FolderThreads _others;
 
     /// <summary>Creates the folder if it does not exist, and removes temporary files of killed processes.</summary>
@@ -44,6 +45,7 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
         _reader = new FolderReader(platform.Files(), _root, Turns, _open, TimeProvider.System) { Pages = pages };
         _reads = new FolderThreads("objects-read", options.ReadThreads, options.QueuedCallsMax);
         _writes = new FolderThreads("objects-write", options.WriteThreads, options.QueuedCallsMax);
+        _deletes = new FolderThreads("objects-delete", 1, options.QueuedCallsMax);
         _others = new FolderThreads("objects-other", 1, options.QueuedCallsMax);
     }
 
@@ -105,11 +107,13 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
     public Task DeleteAsync(string key, CancellationToken ct)
     {
         ObjectKey.ThrowIfInvalid(key);
-        return _others.RunAsync(
+        return _deletes.RunAsync(
             () => FolderErrors.Wrap("delete", key, () =>
             {
+                using DoomedFile? file = _reader.Pages is not null && Turns.IsPacing ? DoomedFile.TryOpen(Path.Join(_root, key)) : null;
                 _writer.Delete(key);
                 _open.CloseAll();
+                file?.Shrink(Turns, ct);
                 return true;
             }),
             ct);
@@ -132,6 +136,7 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
     {
         _writes.Dispose();
         _reads.Dispose();
+        _deletes.Dispose();
         _others.Dispose();
         _open.Dispose();
     }

@@ -1,0 +1,84 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace StreamHouse.Storage.Files;
+
+/// <summary>
+/// Keeps a large file open while it is deleted, and then frees its space in steps that take turns with the node log. A disk that is told of freed blocks
+/// (<c>discard</c>) serves no sync meanwhile. Only for Linux. Blocking; for one caller.
+/// </summary>
+internal sealed unsafe partial class DoomedFile(SafeFileHandle file) : IDisposable
+{
+    private const int StepBytesMin = 1 << 20;
+
+    // Merges write each byte about three times, so deletions must free that much more than the log takes.
+    private const int Lead = 4;
+
+    private const int SetLease = 1024;
+    private const int WriteLease = 1;
+    private const int NoLease = 2;
+    private const int EmptyPath = 0x1000;
+    private const uint LinksField = 4;
+
+    /// <summary>Returns null if the file cannot be opened. Its deletion then reports any fault.</summary>
+    public static DoomedFile? TryOpen(string path)
+    {
+        try
+        {
+            return new FileInfo(path) is { Exists: true, Length: > StepBytesMin }
+                ? new(File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete))
+                : null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Cuts the deleted file while the log is in use, unless somebody can still see its bytes. <see cref="Dispose"/> frees the rest.</summary>
+    /// <returns>The bytes that were freed.</returns>
+    public long Shrink(DiskTurns turns, CancellationToken ct)
+    {
+        long freed = 0;
+        try
+        {
+            long length = RandomAccess.GetLength(file);
+            if (HasName() || IsOpenElsewhere() || !PageCache.TryEvict(file, length))
+            {
+                return 0;
+            }
+            for (long logged = turns.LoggedBytes; freed < length && turns.IsPacing && !ct.IsCancellationRequested;)
+            {
+                turns.WaitForTurn(turns.LoggedBytes + 1);
+                long now = turns.LoggedBytes;
+                long step = Math.Min(length - freed, Math.Max(StepBytesMin, Lead * (now - logged)));
+                RandomAccess.SetLength(file, length - freed - step);
+                (freed, logged) = (freed + step, now);
+            }
+        }
+        catch (Exception e) when (e is IOException or EntryPointNotFoundException)
+        {
+            // The steps only spare the log. The file is deleted either way.
+        }
+        return freed;
+    }
+
+    public void Dispose() => file.Dispose();
+
+    [LibraryImport("libc")]
+    private static partial int fcntl(SafeFileHandle file, int command, int argument);
+
+    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int statx(SafeFileHandle file, string path, int flags, uint fields, uint* status);
+
+    // A backup may have made a hard link.
+    private bool HasName()
+    {
+        const int Fields = 0, Links = 4;
+        uint* status = stackalloc uint[64];
+        return statx(file, "", EmptyPath, LinksField, status) != 0 || (status[Fields] & LinksField) == 0 || status[Links] > 0;
+    }
+
+    // Linux grants this lease only on the last descriptor of a file. Nobody can open a file without a name afterwards.
+    private bool IsOpenElsewhere() => fcntl(file, SetLease, WriteLease) != 0 || fcntl(file, SetLease, NoLease) != 0;
+}
