@@ -9,14 +9,16 @@ namespace StreamHouse.Storage.Files;
 /// </summary>
 internal sealed unsafe partial class DoomedFile(SafeFileHandle file) : IDisposable
 {
-    private const int StepBytesMin = 1 << 20;
+    private const int StepBytes = 1 << 20;
 
     // Merges write each byte about three times, so deletions must free that much more than the log takes.
     private const int Lead = 4;
 
+    private const int SetSignal = 10;
+    private const int IgnoredSignal = 23;
     private const int SetLease = 1024;
+    private const int GetLease = 1025;
     private const int WriteLease = 1;
-    private const int NoLease = 2;
     private const int EmptyPath = 0x1000;
     private const uint LinksField = 4;
 
@@ -25,7 +27,7 @@ internal sealed unsafe partial class DoomedFile(SafeFileHandle file) : IDisposab
     {
         try
         {
-            return new FileInfo(path) is { Exists: true, Length: > StepBytesMin }
+            return new FileInfo(path) is { Exists: true, Length: > StepBytes }
                 ? new(File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete))
                 : null;
         }
@@ -43,17 +45,23 @@ internal sealed unsafe partial class DoomedFile(SafeFileHandle file) : IDisposab
         try
         {
             long length = RandomAccess.GetLength(file);
-            if (HasName() || IsOpenElsewhere() || !PageCache.TryEvict(file, length))
+            if (HasName() || !TryLease() || !PageCache.TryEvict(file, length))
             {
                 return 0;
             }
             for (long logged = turns.LoggedBytes; freed < length && turns.IsPacing && !ct.IsCancellationRequested;)
             {
                 turns.WaitForTurn(turns.LoggedBytes + 1);
+                if (fcntl(file, GetLease, 0) != WriteLease)
+                {
+                    break;
+                }
+
+                // A cut within a block would read and write that block.
                 long now = turns.LoggedBytes;
-                long step = Math.Min(length - freed, Math.Max(StepBytesMin, Lead * (now - logged)));
-                RandomAccess.SetLength(file, length - freed - step);
-                (freed, logged) = (freed + step, now);
+                long rest = Math.Max(0, length - freed - Math.Max(1, Lead * (now - logged))) / StepBytes * StepBytes;
+                RandomAccess.SetLength(file, rest);
+                (freed, logged) = (length - rest, now);
             }
         }
         catch (Exception e) when (e is IOException or EntryPointNotFoundException)
@@ -79,6 +87,6 @@ internal sealed unsafe partial class DoomedFile(SafeFileHandle file) : IDisposab
         return statx(file, "", EmptyPath, LinksField, status) != 0 || (status[Fields] & LinksField) == 0 || status[Links] > 0;
     }
 
-    // Linux grants this lease only on the last descriptor of a file. Nobody can open a file without a name afterwards.
-    private bool IsOpenElsewhere() => fcntl(file, SetLease, WriteLease) != 0 || fcntl(file, SetLease, NoLease) != 0;
+    // Linux grants this lease only on the last descriptor of a file. A late open breaks it, and the usual signal for that would end the process.
+    private bool TryLease() => fcntl(file, SetSignal, IgnoredSignal) == 0 && fcntl(file, SetLease, WriteLease) == 0;
 }

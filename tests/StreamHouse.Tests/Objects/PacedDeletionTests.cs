@@ -50,7 +50,7 @@ public sealed class PacedDeletionTests : IDisposable
         int turns = 0;
         _turns.AreUploadsAwaited = () => ++turns > 3;
 
-        Delete().ShouldBe(3 * MiB);
+        Delete().ShouldBe((2 * MiB) + 123);
     }
 
     [Theory]
@@ -79,6 +79,24 @@ public sealed class PacedDeletionTests : IDisposable
         Delete().ShouldBe(0);
 
         RandomAccess.GetLength(reader).ShouldBe(_content.Length);
+    }
+
+    // An open that has found the name before the deletion can end after it. The path in /proc does the same, but is easier to time.
+    [Fact]
+    public void Late_open_ends_the_steps_but_not_the_process()
+    {
+        Write();
+        SafeFileHandle handle = File.OpenHandle(FilePath, access: FileAccess.ReadWrite);
+        using DoomedFile file = new(handle);
+        File.Delete(FilePath);
+        _turns.AreUploadsAwaited = () =>
+        {
+            string[] arguments = [$"if=/proc/{Environment.ProcessId}/fd/{handle.DangerousGetHandle()}", "iflag=nonblock", "count=0"];
+            using Process late = Process.Start(new ProcessStartInfo("dd", arguments) { RedirectStandardError = true })!;
+            return !late.WaitForExit(Eventually.Limit);
+        };
+
+        file.Shrink(_turns, Ct).ShouldBe(0);
     }
 
     [Fact]
@@ -115,6 +133,34 @@ public sealed class PacedDeletionTests : IDisposable
         deletion.IsCompleted.ShouldBeFalse();
         mayGoOn.Set();
         await deletion;
+    }
+
+    [Fact]
+    public async Task Listing_keeps_all_other_objects_while_folders_are_deleted()
+    {
+        using FolderObjectStore store = new(new FolderStoreOptions { Path = _folder });
+        string[] keys = [.. Enumerable.Range(0, 900).Select(i => $"d/{i / 30}/{i / 2}/{i}")];
+        foreach (string key in keys.Append("z/kept"))
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(Path.Join(_folder, key))!);
+            await File.WriteAllBytesAsync(Path.Join(_folder, key), [1], Ct);
+        }
+
+        Task deletions = Task.Run(async () => await Task.WhenAll(keys.Chunk(30).Select(DeleteAsync)), Ct);
+
+        while (!deletions.IsCompleted)
+        {
+            (await store.ListAsync("", null, 1000, Ct))[^1].Key.ShouldBe("z/kept");
+        }
+        await deletions;
+
+        async Task DeleteAsync(string[] group)
+        {
+            foreach (string key in group)
+            {
+                await store.DeleteAsync(key, Ct);
+            }
+        }
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
