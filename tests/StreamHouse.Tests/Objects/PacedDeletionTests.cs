@@ -83,6 +83,7 @@ public sealed class PacedDeletionTests : IDisposable
 
     // An open that has found the name before the deletion can end after it. The path in /proc does the same, but is easier to time.
     [Fact]
+    [Full]
     public void Late_open_ends_the_steps_but_not_the_process()
     {
         Write();
