@@ -4,8 +4,8 @@ using Microsoft.Win32.SafeHandles;
 namespace StreamHouse.Storage.Files;
 
 /// <summary>
-/// Keeps a large file open while it is deleted, and then frees its space in steps that take turns with the node log. A disk that is told of freed blocks
-/// (<c>discard</c>) serves no sync meanwhile. Only for Linux. Blocking; for one caller.
+/// Keeps a large file open while it is deleted, and then frees its space in steps between the node log's syncs. With the mount option <c>discard</c>,
+/// freeing it at once would delay those syncs. Only for Linux. Blocking; for one caller.
 /// </summary>
 internal sealed unsafe partial class DoomedFile(SafeFileHandle file) : IDisposable
 {
