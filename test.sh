@@ -243,8 +243,9 @@ if [ $# -gt 0 ]; then
   suite_jobs+=($!)
 elif [ "$tier" != quick ]; then
   [ "$tier" = long ] || tier=full-only
-  start_suites "$tier" "${small[@]}" StreamHouse.Aspire.Tests StreamHouse.Simulation
-  start_suites "$tier" StreamHouse.Tests StreamHouse.Raft.Tests StreamHouse.Races StreamHouse.IntegrationTests
+  start_suites "$tier" "${small[@]}" StreamHouse.Simulation
+  # Aspire's orchestrator picks a port seconds before it listens, and ends silently if another suite took it. The simulation opens no ports.
+  start_suites "$tier" StreamHouse.Tests StreamHouse.Raft.Tests StreamHouse.Races StreamHouse.IntegrationTests StreamHouse.Aspire.Tests
 fi
 finish_suites
 
