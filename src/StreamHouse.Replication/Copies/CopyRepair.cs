@@ -26,6 +26,7 @@ internal sealed class CopyRepair(
     /// <summary>The last copies of a younger PUT may still be in flight.</summary>
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(2);
 
+    private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan BusyInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(10);
 
@@ -42,7 +43,12 @@ internal sealed class CopyRepair(
 
     private int Wanted => book.Roster!.ShapeOfFolders().Copies;
 
-    public void Start() => tasks.Repeat("repair", _wake, StepAsync);
+    /// <summary>The first census waits a moment. It reads the rows of all objects, while the claims of a failover wait for the same cores.</summary>
+    public void Start() => tasks.Run("repair", async ct =>
+    {
+        await tasks.DelayAsync(FirstDelay, ct);
+        tasks.Repeat("repair", _wake, StepAsync);
+    });
 
     /// <summary>Starts a pass soon, because the nodes have changed.</summary>
     public void Wake() => _wake.Set();
