@@ -64,8 +64,14 @@ public sealed class BrokerMetrics : IMetricSource, IDisposable
 
     /// <summary>Creates the instruments. Create one instance per broker.</summary>
     public BrokerMetrics()
+        : this(MeterName)
     {
-        Meter = new Meter(MeterName);
+    }
+
+    /// <summary>Creates instruments under another name, so that the exporters of <see cref="MeterName"/> do not see them.</summary>
+    public BrokerMetrics(string meterName)
+    {
+        Meter = new Meter(meterName);
         _appendedRecords = Meter.CreateCounter<long>("streamhouse.append.records", null, "Records sequenced.");
         _appendedBytes = Meter.CreateCounter<long>("streamhouse.append", "By", "Bytes of batches sequenced, as stored.");
         _appendedBatches = Meter.CreateCounter<long>("streamhouse.append.batches", null, "Batches sequenced or rejected, by outcome.");

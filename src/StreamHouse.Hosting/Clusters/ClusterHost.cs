@@ -60,7 +60,7 @@ internal sealed partial class ClusterHost(Surroundings host, ClusterSecret secre
                 // A server inside another program leaves the processor to that program.
                 if (folder is not null && host.EndProcess is not null && !node.LeadsMetadata)
                 {
-                    _ = Task.Run(() => Rehearsal.TryRunAsync(host.Log), CancellationToken.None);
+                    _ = Task.Run(() => Rehearsal.TryRunAsync(node, host.Log), CancellationToken.None);
                 }
                 return node;
             }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Partitions;
 using StreamHouse.Raft.Hosting;
 using StreamHouse.Raft.Hosting.Ports;
 using StreamHouse.Raft.Hosting.Transport;
@@ -22,11 +23,12 @@ internal static partial class Rehearsal
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     /// <summary>Never fails, because only speed depends on it.</summary>
-    public static async Task TryRunAsync(ILogger log)
+    public static async Task TryRunAsync(ReplicatedNode real, ILogger log)
     {
         try
         {
             using CancellationTokenSource late = new(Patience);
+            real.RehearseLeading();
             await RunAsync(late.Token);
             await LosePeerAsync(late.Token);
         }
@@ -36,8 +38,8 @@ internal static partial class Rehearsal
         }
     }
 
-    /// <summary>Returns the leases that it has claimed.</summary>
-    public static async Task<IReadOnlyList<Lease>> RunAsync(CancellationToken ct)
+    /// <summary>Returns the leases that it has claimed, and the result of its last append.</summary>
+    public static async Task<(IReadOnlyList<Lease> Leases, AppendResult Append)> RunAsync(CancellationToken ct)
     {
         using RehearsalFolder folder = new();
         NoNetwork network = new();
@@ -47,9 +49,11 @@ internal static partial class Rehearsal
         network.Node = node;
         await node.StartAsync(ct);
 
+        AppendResult append = await EngineRehearsal.RunAsync(node, network, ct);
+
         // The runtime compiles the calls and the JSON of a method partly at its second use.
         await FailoverCalls.RunAsync(node.Metadata.Store, "first", ports.Random, ct);
-        return await FailoverCalls.RunAsync(node.Metadata.Store, "second", ports.Random, ct);
+        return (await FailoverCalls.RunAsync(node.Metadata.Store, "second", ports.Random, ct), append);
     }
 
     // The first failed connection loads the symbols for its stack trace. One port of this process resets a call, and another refuses one.

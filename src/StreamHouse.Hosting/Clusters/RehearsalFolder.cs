@@ -34,6 +34,8 @@ internal sealed class RehearsalFolder : INodeFolder, IDisposable
 
     public IRaftLog OpenLog() => new MemoryLog(_groups);
 
+    public static IRaftLog OpenEmptyLog() => new MemoryLog([]);
+
     public IMetadataFile OpenMetadata()
     {
         _keeper ??= Connect();

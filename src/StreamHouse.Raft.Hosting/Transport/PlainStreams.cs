@@ -30,7 +30,7 @@ internal sealed class PlainStreams(Func<byte, ITransportEvents?> findHost, strin
     private const int SilenceMillisecondsMax = 30_000;
     private const int BufferBytes = 16 << 10;
 
-    private readonly Dictionary<StreamKey, Socket> _streams = [];
+    private readonly Dictionary<long, Socket> _streams = [];
     private bool _isDisposed;
 
     /// <summary>The magic number and the version.</summary>
@@ -79,8 +79,8 @@ internal sealed class PlainStreams(Func<byte, ITransportEvents?> findHost, strin
             {
                 return false;
             }
-            _streams.Remove(key, out former);
-            _streams.Add(key, socket);
+            _streams.Remove(key.Number, out former);
+            _streams.Add(key.Number, socket);
         }
         former?.Dispose();
         new Thread(() => Run(socket, key, events)) { Name = "raft stream", IsBackground = true }.UnsafeStart();
@@ -116,9 +116,9 @@ internal sealed class PlainStreams(Func<byte, ITransportEvents?> findHost, strin
         }
         lock (_streams)
         {
-            if (_streams.GetValueOrDefault(key) == socket)
+            if (_streams.TryGetValue(key.Number, out Socket? current) && current == socket)
             {
-                _streams.Remove(key);
+                _streams.Remove(key.Number);
             }
         }
         socket.Dispose();
@@ -164,5 +164,9 @@ internal sealed class PlainStreams(Func<byte, ITransportEvents?> findHost, strin
         }
     }
 
-    private readonly record struct StreamKey(byte Host, NodeId From, Lane Lane);
+    private readonly record struct StreamKey(byte Host, NodeId From, Lane Lane)
+    {
+        /// <summary>A dictionary with this key is compiled ahead of time. The runtime would compile one for the struct when the first peer dies.</summary>
+        public long Number => ((long)From.Value << 16) | ((long)Host << 8) | (byte)Lane;
+    }
 }

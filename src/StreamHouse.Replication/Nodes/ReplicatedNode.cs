@@ -83,6 +83,9 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
     /// <summary>Lets the node build copies from the batches of its replicas.</summary>
     public void UseTails(IReplicaTails tails) => _parts.Copies.Tails = tails;
 
+    /// <inheritdoc cref="DryRun.Lead"/>
+    public SeatPlan RehearseLeading() => DryRun.Lead(_book, _parts.Ports.Clock);
+
     /// <summary>For tests that inspect the node.</summary>
     internal (RosterBook Book, MetadataReplica? Replica) Inside => (_book, _replica);
 
