@@ -205,7 +205,8 @@ internal sealed class MirrorSteps(Stage stage)
         await CreateAsync();
     }
 
-    private void Swap() => (stage.Home, Follows, stage.HasNewHistory, stage.Era) = (Away, false, false, stage.Era + 1);
+    private void Swap() =>
+        (stage.Home, Follows, stage.HasNewHistory, stage.Era, stage.PromotedAt) = (Away, false, false, stage.Era + 1, stage.Kernel.Now);
 
     private async Task<MirrorStatus> StatusAsync() =>
         (await Away.OrderAsync(broker => broker.Mirrors.DescribeAsync(Stage.Topic, default))).Mirrors[0];

@@ -55,6 +55,9 @@ internal sealed class Stage : IDisposable
     /// <summary>Counts the promotions. Checkpoints and copies from before one have a topic in another role.</summary>
     public int Era { get; set; }
 
+    /// <summary>When the home was promoted. Its earlier checkpoints are those of a mirror.</summary>
+    public TimeSpan PromotedAt { get; set; }
+
     /// <summary>Whether the home's topic has got another history since the operator has last seen the mirror equal to it.</summary>
     public bool HasNewHistory { get; set; }
 

@@ -51,7 +51,10 @@ internal sealed class TopicSteps(Stage stage)
 
             // A folder that was put back lacks the wanted checkpoint, so the restore may use an older one.
             CheckpointEntry used = (await OrderAsync(request)).Checkpoint;
-            stage.Workers?.ExcuseSince(Home.World.Database.CheckpointStarts.GetValueOrDefault(used.Name, _checkpoint.Value.AskedAt));
+            TimeSpan began = Home.World.Database.CheckpointStarts.GetValueOrDefault(used.Name, _checkpoint.Value.AskedAt);
+
+            // A mirror's checkpoint has only the start offsets that were copied by then, and those can be of any age.
+            stage.Workers?.ExcuseSince(began < stage.PromotedAt ? TimeSpan.Zero : began);
             stage.Story.Note(Feature.Restore, $"restores the topic in {Home.Name}, and hears that {later} records may be lost");
             await ContinueAsync("After the restore", missing => missing.Count <= later ? missing : []);
             await stage.FillOffsetsAsync(Home);
