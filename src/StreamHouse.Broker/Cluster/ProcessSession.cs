@@ -35,6 +35,9 @@ internal sealed class ProcessSession(
         }
     }
 
+    /// <summary>Whether the process has just started, and has not registered yet.</summary>
+    public bool IsJoining => !Volatile.Read(ref _wasRegistered) && !IsSure && SinceRenewal < options.SessionTimeToLive;
+
     /// <summary>Time since the last successful renewal was sent, or since the start.</summary>
     public TimeSpan SinceRenewal => clock.GetElapsedTime(Interlocked.Read(ref _renewedAt));
 

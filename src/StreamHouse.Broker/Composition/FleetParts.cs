@@ -65,6 +65,7 @@ internal sealed class FleetParts
             {
                 Damaged = core.Damaged,
                 Guard = guard,
+                IsJoining = () => fleet.Session.IsJoining,
                 CatchUp = me.Capacity == 0 || (ports.Nodes is null && ports.Replicas is null) ? null
                     : new CatchUp(me.AgentId, () => follower.View, () => core.Leadership.Incarnation),
             },

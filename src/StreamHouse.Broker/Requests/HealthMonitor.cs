@@ -42,6 +42,9 @@ internal sealed class HealthMonitor(
     /// <summary>Compares this process with the others of its fleet. Null for a unified server.</summary>
     public StoreGuard? Guard { get; init; }
 
+    /// <summary>Whether the server still lacks its first session. It is unavailable then, but the metadata does not fail.</summary>
+    public Func<bool> IsJoining { get; init; } = static () => false;
+
     /// <summary>The log of the local topics. Null in a fleet, which has none.</summary>
     public NodeLog? NodeLog { get; init; }
 
@@ -126,14 +129,16 @@ internal sealed class HealthMonitor(
 
     private async Task<HealthReport> CheckOwnAsync(CancellationToken ct)
     {
-        Task metadata = checkMetadata(ct);
+        bool isJoining = IsJoining();
+        Task metadata = isJoining ? Task.CompletedTask : checkMetadata(ct);
         Task objects = ports.Objects.CheckAsync(ct);
         Task<string?>? agentFault = agentCheck?.FindFaultAsync(ct);
         await RecordAsync(metadata, health.Metadata, ct);
         await RecordAsync(objects, health.Objects, ct);
         HealthCheck[] checks =
         [
-            Explain(health.Metadata.Describe(MetadataCheck), Guard is { LacksMetadata: true }),
+            isJoining ? new(MetadataCheck, "This server is starting, and has no session yet.", TimeSpan.Zero)
+                : Explain(health.Metadata.Describe(MetadataCheck), Guard is { LacksMetadata: true }),
             Explain(health.Objects.Describe(ObjectsCheck), Guard is { LacksObjects: true }),
         ];
         if (WriteDuration is var waited && waited > WriteMax)

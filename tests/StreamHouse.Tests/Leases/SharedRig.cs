@@ -42,19 +42,19 @@ internal sealed class SharedRig : IAsyncDisposable
     public static Task<SharedRig> StartAsync(Func<TimeProvider, TimeProvider>? clockOver = null) => StartAsync(new ManualTimeProvider(), clockOver);
 
     /// <summary>Runs a test and its rig on <see cref="OneThread"/>. The clock moves only while the engine has nothing to do.</summary>
-    public static void Run(Func<SharedRig, Task> test)
+    public static void Run(Func<SharedRig, Task> test, bool joins = true)
     {
         ManualTimeProvider time = new();
         OneThread.Run(
             async () =>
             {
-                await using SharedRig rig = await StartAsync(time, clockOver: null);
+                await using SharedRig rig = await StartAsync(time, clockOver: null, joins);
                 await test(rig);
             },
             time);
     }
 
-    private static async Task<SharedRig> StartAsync(ManualTimeProvider time, Func<TimeProvider, TimeProvider>? clockOver)
+    private static async Task<SharedRig> StartAsync(ManualTimeProvider time, Func<TimeProvider, TimeProvider>? clockOver, bool joins = true)
     {
         SharedRig rig = new(time);
         rig.Store = await SqlMetadataStore.OpenInMemoryAsync(rig.Time, CancellationToken.None);
@@ -65,7 +65,7 @@ internal sealed class SharedRig : IAsyncDisposable
 
         // With a manual clock, retention can keep its usual interval.
         rig.Broker = await LocalBroker.StartSharedAsync(ports, EngineRig.Options with { Lifecycle = new() }, Membership, CancellationToken.None);
-        await rig.Broker.JoinAsync(new Dictionary<string, string>(), CancellationToken.None);
+        await (joins ? rig.Broker.JoinAsync(new Dictionary<string, string>(), CancellationToken.None) : Task.CompletedTask);
         return rig;
     }
 
