@@ -41,9 +41,15 @@ internal sealed class Steward(
         book.Adopt(stored);
         GroupStatus raft = await group.GetStatusAsync(CancellationToken.None);
         Roster roster = book.Roster!;
-        NodesReport report = new NodesReports(roster, raft, _seats.Plan, repair.Census, rollCall.StatusOf) { Contradicted = book.Record.Contradicted }
+        CopyCensus? census = repair.Census;
+        NodesReport report = new NodesReports(roster, raft, _seats.Plan, census, rollCall.StatusOf) { Contradicted = book.Record.Contradicted }
             .Describe(book.Options.Name);
-        news.Publish(roster, report);
+
+        // A report without a census would end the alerts of lost objects, and make a lagging node ready.
+        if (census is not null)
+        {
+            news.Publish(roster, report);
+        }
         return (raft, report);
     }
 

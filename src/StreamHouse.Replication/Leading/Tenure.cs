@@ -93,12 +93,13 @@ internal sealed class Tenure
         return Replies.Of(result);
     }
 
-    // The read shows that this node still leads. A large census continues in the background.
+    // The read shows that this node still leads. A large census continues in the background, unless it is the first.
     private async Task<NodesReport> ListAsync(CancellationToken ct)
     {
         await Sql.ReadAsync(static _ => true, ct);
         using CancellationTokenSource patience = new(Newsroom.WaitMax, Tasks.Clock);
-        await Broker.Async.TaskWaits.EndsAsync(Tasks.Run("census", token => _repair.CountAsync(TimeSpan.Zero, token)), patience.Token);
+        CancellationToken limit = _repair.Census is null ? Tasks.Stopping : patience.Token;
+        await Broker.Async.TaskWaits.EndsAsync(Tasks.Run("census", token => _repair.CountAsync(TimeSpan.Zero, token)), limit);
         return (await _steward.PublishAsync(ct)).Report;
     }
 }

@@ -55,6 +55,10 @@ internal sealed class BareNodes : IAsyncDisposable
         }
     }
 
+    /// <summary>Waits until a node leads, and returns its name.</summary>
+    public async Task<string> FindLeaderAsync() => (await Eventually.ValueAsync(
+        () => Task.FromResult(_nodes.Where(node => node.Value.LeadsMetadata).Select(node => node.Key).FirstOrDefault()), name => name is not null))!;
+
     public Task<T> ReadAsync<T>(string name, Func<SqlSession, T> read) =>
         this[name].Inside.Replica!.Tables.File.ReadAsync(read, CancellationToken.None);
 

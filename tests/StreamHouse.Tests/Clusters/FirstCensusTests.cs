@@ -14,15 +14,22 @@ public sealed class FirstCensusTests
     public async Task A_new_leader_answers_calls_while_its_first_census_reads()
     {
         await using BareNodes nodes = new();
+
+        // The longest tick keeps a busy machine from causing another election.
+        nodes.Site.Shared.Add("Cluster:Tick=200ms");
         Census census = new();
+        await Task.WhenAll(nodes.Site.Seeds.Select(
+            name => nodes.StartAsync(name, (options, ports) => new(options, ports with { Folder = new HeldFolder(ports.Folder!, census) }))));
+        await nodes.AwaitEqualTablesAsync();
+        string leader = await nodes.FindLeaderAsync();
+        string survivor = nodes.Site.Seeds.First(name => name != leader);
+        census.FreePath = nodes.Site.PathOf(leader);
         try
         {
-            Task started = Task.WhenAll(nodes.Site.Seeds.Select(
-                name => nodes.StartAsync(name, (options, ports) => new(options, ports with { Folder = new HeldFolder(ports.Folder!, census) }))));
+            await nodes.StopAsync(leader);
             await census.Began.Task.WaitAsync(Eventually.Limit, Ct);
-            await started.WaitAsync(Eventually.Limit, Ct);
 
-            (await nodes[nodes.Site.Seeds.Last()].Metadata.Store.ListTopicsAsync(Ct)).ShouldBeEmpty();
+            (await nodes[survivor].Metadata.Store.ListTopicsAsync(Ct)).ShouldBeEmpty();
         }
         finally
         {
@@ -32,6 +39,9 @@ public sealed class FirstCensusTests
 
     private sealed class Census
     {
+        /// <summary>Once it is set, a census of any other folder waits.</summary>
+        public string? FreePath { get; set; }
+
         public TaskCompletionSource Began { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public TaskCompletionSource MayEnd { get; } = new();
@@ -55,13 +65,13 @@ public sealed class FirstCensusTests
 
         public IRaftLog OpenLog() => inner.OpenLog();
 
-        public IMetadataFile OpenMetadata() => new HeldFile(inner.OpenMetadata(), census);
+        public IMetadataFile OpenMetadata() => new HeldFile(inner.OpenMetadata(), Path, census);
 
         public void SetAside(bool withMetadata) => inner.SetAside(withMetadata);
     }
 
     /// <summary>Like the real file, it reads on the caller's thread.</summary>
-    private sealed class HeldFile(IMetadataFile file, Census census) : IMetadataFile
+    private sealed class HeldFile(IMetadataFile file, string path, Census census) : IMetadataFile
     {
         public SqlSession Writer => file.Writer;
 
@@ -69,7 +79,7 @@ public sealed class FirstCensusTests
 
         public Task<T> ReadAsync<T>(Func<SqlSession, T> work, CancellationToken ct)
         {
-            if (work.Method.DeclaringType?.DeclaringType == typeof(CopyRepair))
+            if (census.FreePath is { } free && free != path && work.Method.DeclaringType?.DeclaringType == typeof(CopyRepair))
             {
                 census.Began.TrySetResult();
                 census.MayEnd.Task.Wait(CancellationToken.None);
