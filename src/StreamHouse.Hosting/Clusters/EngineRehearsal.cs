@@ -25,6 +25,7 @@ namespace StreamHouse.Hosting.Clusters;
 internal static class EngineRehearsal
 {
     private const string Name = "rehearsal";
+    private const int SmallBytes = 4096;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
@@ -35,7 +36,7 @@ internal static class EngineRehearsal
     public static async Task<AppendResult> RunAsync(ReplicatedNode node, IHostPorts raft, CancellationToken ct)
     {
         using BrokerMetrics metrics = new(Name);
-        HolderOptions holder = new($"{Name}.invalid:1", "memory") { Pool = new(SlabBytes: 4096) };
+        HolderOptions holder = new($"{Name}.invalid:1", "memory") { Pool = new(SlabBytes: SmallBytes) };
         BrokerPorts ports = new(
             node.Metadata.Store, node.Objects, new NoLogDevice(), TimeProvider.System, new SystemRandomSource(), metrics, NullLoggerFactory.Instance)
         {
@@ -44,7 +45,8 @@ internal static class EngineRehearsal
             Peers = new TcpPeerWatch(),
             FreeMemory = MemoryPages.Release,
         };
-        LocalBroker broker = await LocalBroker.StartSharedAsync(ports, new(), new() { AgentId = Name, ScanInterval = 2 * PollInterval }, ct);
+        BrokerOptions small = new() { NodeLog = new() { FrameBytesMax = SmallBytes } };
+        LocalBroker broker = await LocalBroker.StartSharedAsync(ports, small, new() { AgentId = Name, ScanInterval = 2 * PollInterval }, ct);
         try
         {
             await broker.JoinAsync(new Dictionary<string, string>(), ct);

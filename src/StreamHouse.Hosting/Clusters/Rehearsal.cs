@@ -32,6 +32,10 @@ internal static partial class Rehearsal
             await RunAsync(late.Token);
             await LosePeerAsync(late.Token);
         }
+        catch (OperationCanceledException)
+        {
+            GaveUp(log, Patience.TotalSeconds);
+        }
         catch (Exception e)
         {
             Failed(log, e);
@@ -81,6 +85,9 @@ internal static partial class Rehearsal
 
     [LoggerMessage(LogLevel.Information, "The node could not prepare its code for a failover, so its first one is slower")]
     private static partial void Failed(ILogger logger, Exception cause);
+
+    [LoggerMessage(LogLevel.Information, "The machine was too busy to prepare the code for a failover in {seconds} s. Only the first failover is slower")]
+    private static partial void GaveUp(ILogger logger, double seconds);
 
     /// <summary>It opens no socket. Each call goes to the node itself.</summary>
     private sealed class NoNetwork : SystemPorts, INodeLinks, IAsyncDisposable

@@ -16,7 +16,7 @@ public sealed class RehearsalTests
     {
         var results = await Task.WhenAll(Rehearsal.RunAsync(Ct), Rehearsal.RunAsync(Ct));
 
-        results.ShouldAllBe(result => result.Leases.Count == 2 && result.Append.BaseOffset == 1);
+        results.ShouldAllBe(result => result.Leases.Count == 2 && result.Append.BaseOffset == 1 && result.Append.LeaderEpoch == 2);
     }
 
     // An exporter would add them to the real server's.
