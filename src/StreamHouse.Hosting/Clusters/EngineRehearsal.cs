@@ -6,7 +6,6 @@ using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
-using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
