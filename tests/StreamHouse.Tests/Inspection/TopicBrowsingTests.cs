@@ -15,7 +15,10 @@ public sealed class TopicBrowsingTests(InspectionRig rig) : IClassFixture<Inspec
         await rig.Server.Engine.CreateTopicAsync("list.Wide", 5);
         await rig.FillAsync("list.small", 1);
         await rig.FillAsync("list.large", 3);
+
+        // gRPC and HTTP each keep the sizes for two seconds, and an earlier test may have asked either.
         await Eventually.TrueAsync(async () => (await Topics.SearchAsync("list.large")).Topics[0].Bytes > 0);
+        await Eventually.TrueAsync(async () => (long?)(await rig.ReadAsync("/v1/topics?search=list.large"))["topics"]![0]!["bytes"] > 0);
 
         (await NamesAsync("LIST.", TopicOrder.Name)).ShouldBe(["list.Wide", "list.large", "list.small"]);
         (await NamesAsync("list.", TopicOrder.Size)).ShouldBe(["list.large", "list.small", "list.Wide"]);
