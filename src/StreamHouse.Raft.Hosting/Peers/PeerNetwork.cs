@@ -179,42 +179,11 @@ internal sealed class PeerNetwork(
         return refusal;
     }
 
-    public bool OnFrame(NodeId from, ReadOnlySpan<byte> frame)
-    {
-        Peer? peer = Find(from);
-        if (peer is null && (options.Managed is null || _isDisposed))
-        {
-            return false;
-        }
-        peer?.Liveness.OnFrame();
-        for (FrameReader reader = new(frame, options.Managed?.Pool, from); reader.RemainingBytes is var before and > 0;)
-        {
-            ItemKind kind = reader.ReadKind();
-            if (kind == ItemKind.Heartbeat)
-            {
-                OnHeartbeat(from, reader.ReadHeartbeat());
-                continue;
-            }
-            long group = reader.ReadNumber();
-            if (kind == ItemKind.Nudge)
-            {
-                groups.OnNudge(group, from);
-                continue;
-            }
-            Message message = reader.ReadMessage() with
-            {
-                ClusterId = CoreClusterId,
-                From = reader.ReadReplica(kind, from),
-                To = reader.ReadReplica(kind, options.Node),
-            };
-            if (IsAdmitted)
-            {
-                groups.OnMessage(group, message, before - reader.RemainingBytes);
-            }
-            EntrySlab.ReleaseAll(message.Entries.Span);
-        }
-        return true;
-    }
+    public bool OnFrame(NodeId from, ReadOnlySpan<byte> frame) => Dispatch(from, new(frame, options.Managed?.Pool, from));
+
+    public Memory<byte>? TryRentFrame(NodeId from, int bytes) => options.Managed?.Pool?.TryRentFrame(from, bytes);
+
+    public bool OnRentedFrame(NodeId from, ReadOnlyMemory<byte> frame) => Dispatch(from, new(frame.Span, options.Managed?.Pool, from) { Rented = frame });
 
     public void OnAccepted(NodeId peer)
     {
@@ -294,6 +263,43 @@ internal sealed class PeerNetwork(
                 Add([new(node, address)]);
             }
         }
+    }
+
+    private bool Dispatch(NodeId from, FrameReader reader)
+    {
+        Peer? peer = Find(from);
+        if (peer is null && (options.Managed is null || _isDisposed))
+        {
+            return false;
+        }
+        peer?.Liveness.OnFrame();
+        while (reader.RemainingBytes is var before and > 0)
+        {
+            ItemKind kind = reader.ReadKind();
+            if (kind == ItemKind.Heartbeat)
+            {
+                OnHeartbeat(from, reader.ReadHeartbeat());
+                continue;
+            }
+            long group = reader.ReadNumber();
+            if (kind == ItemKind.Nudge)
+            {
+                groups.OnNudge(group, from);
+                continue;
+            }
+            Message message = reader.ReadMessage() with
+            {
+                ClusterId = CoreClusterId,
+                From = reader.ReadReplica(kind, from),
+                To = reader.ReadReplica(kind, options.Node),
+            };
+            if (IsAdmitted)
+            {
+                groups.OnMessage(group, message, before - reader.RemainingBytes);
+            }
+            EntrySlab.ReleaseAll(message.Entries.Span);
+        }
+        return true;
     }
 
     private void OnHeartbeat(NodeId from, Heartbeat heartbeat)

@@ -7,7 +7,7 @@ namespace StreamHouse.Raft.Hosting.Pooling;
 internal sealed class EntryPool(PoolOptions options)
 {
     /// <summary>An idle group keeps its last small entries for ever, so those must hold no slab.</summary>
-    private const int PooledBytesMin = 64;
+    public const int PooledBytesMin = 64;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<NodeId, (EntrySlab? Slab, int Used)> _series = [];
@@ -17,8 +17,11 @@ internal sealed class EntryPool(PoolOptions options)
     public int SlabsInUse => Volatile.Read(ref _slabsInUse);
 
     /// <summary>Returns memory with one reference. It comes from the heap if no slab is free, because only further entries can free one.</summary>
-    public Memory<byte> Rent(NodeId leader, int bytes) =>
-        (bytes >= PooledBytesMin && bytes <= options.SlabBytes ? TryCut(leader, bytes) : null) ?? GC.AllocateUninitializedArray<byte>(bytes);
+    public Memory<byte> Rent(NodeId leader, int bytes) => TryCut(leader, bytes, wastedBytesMax: int.MaxValue) ?? GC.AllocateUninitializedArray<byte>(bytes);
+
+    /// <summary>Returns memory of a slab for a whole frame, with one reference.</summary>
+    /// <returns>Null if no slab is free, or if over a quarter of the open one would stay empty. The frame's entries may then fill it one by one.</returns>
+    public Memory<byte>? TryRentFrame(NodeId leader, int bytes) => TryCut(leader, bytes, wastedBytesMax: options.SlabBytes / 4);
 
     /// <summary>Lets the last slab of a node return, because that node is no longer a peer.</summary>
     public void EndSeries(NodeId leader)
@@ -30,13 +33,21 @@ internal sealed class EntryPool(PoolOptions options)
         }
     }
 
-    private Memory<byte>? TryCut(NodeId leader, int bytes)
+    private Memory<byte>? TryCut(NodeId leader, int bytes, int wastedBytesMax)
     {
+        if (bytes < PooledBytesMin || bytes > options.SlabBytes)
+        {
+            return null;
+        }
         lock (_lock)
         {
             ref (EntrySlab? Slab, int Used) open = ref CollectionsMarshal.GetValueRefOrAddDefault(_series, leader, out _);
             if (open.Slab is null || open.Used + bytes > options.SlabBytes)
             {
+                if (open.Slab is not null && options.SlabBytes - open.Used > wastedBytesMax)
+                {
+                    return null;
+                }
                 open.Slab?.Release();
                 open = (_slabsInUse < options.SlabsMax ? TakeSlab() : null, 0);
             }

@@ -14,6 +14,12 @@ internal sealed class EntrySlab(byte[] array, Action<byte[]> onFree) : MemoryMan
     /// <summary>Returns null for memory of the heap, which needs no references.</summary>
     public static EntrySlab? Of(ReadOnlyMemory<byte> data) => MemoryMarshal.TryGetMemoryManager(data, out EntrySlab? slab) ? slab : null;
 
+    /// <summary>Returns the array behind memory of a slab, for a socket. It is valid only while the caller holds a reference.</summary>
+    public static ArraySegment<byte> SegmentOf(ReadOnlyMemory<byte> data) =>
+        MemoryMarshal.TryGetMemoryManager(data, out EntrySlab? slab, out int start, out int length)
+            ? new(slab.GetArray(), start, length)
+            : throw new ArgumentException("The memory is not in a slab.", nameof(data));
+
     public static void RetainAll(ReadOnlySpan<Entry> entries)
     {
         foreach (ref readonly Entry entry in entries)
@@ -42,11 +48,7 @@ internal sealed class EntrySlab(byte[] array, Action<byte[]> onFree) : MemoryMan
         }
     }
 
-    public override Span<byte> GetSpan()
-    {
-        Invariant.Check(Volatile.Read(ref _references) > 0, "No entry is read after its release.");
-        return array;
-    }
+    public override Span<byte> GetSpan() => GetArray();
 
     /// <summary>A pin is a reference. So a state machine can keep an entry without knowing this type.</summary>
     public override unsafe MemoryHandle Pin(int elementIndex = 0)
@@ -60,5 +62,11 @@ internal sealed class EntrySlab(byte[] array, Action<byte[]> onFree) : MemoryMan
     protected override void Dispose(bool disposing)
     {
         // The last release returns the array.
+    }
+
+    private byte[] GetArray()
+    {
+        Invariant.Check(Volatile.Read(ref _references) > 0, "No entry is read after its release.");
+        return array;
     }
 }

@@ -13,6 +13,9 @@ internal ref struct FrameReader(ReadOnlySpan<byte> frame, EntryPool? pool = null
 
     private ReadOnlySpan<byte> _rest = frame;
 
+    /// <summary>The frame, if it lies in a slab. Its commands then refer to it, and are not copied.</summary>
+    public ReadOnlyMemory<byte> Rented { get; init; }
+
     public readonly int RemainingBytes => _rest.Length;
 
     public ItemKind ReadKind() =>
@@ -58,7 +61,7 @@ internal ref struct FrameReader(ReadOnlySpan<byte> frame, EntryPool? pool = null
 
     private static InvalidDataException Malformed(string problem) => new($"A frame contains {problem}. Check that all nodes run the same version.");
 
-    /// <summary>Copies the entries out of the frame. Without a pool, they share one array.</summary>
+    /// <summary>Takes the entries out of the frame. Without a pool, they share one array.</summary>
     private Entry[] ReadEntries(long previousIndex, int count)
     {
         ReadOnlySpan<byte> start = _rest;
@@ -73,13 +76,27 @@ internal ref struct FrameReader(ReadOnlySpan<byte> frame, EntryPool? pool = null
         for (int i = 0; i < count; i++)
         {
             (long term, var kind, uint checksum, int bytes) = (ReadNumber(), (EntryKind)Take(1)[0], (uint)ReadInt(), ReadInt());
-            Memory<byte> data = pool is null ? shared.Slice(start.Length - _rest.Length, bytes)
-                : kind == EntryKind.Command ? pool.Rent(from, bytes)
-                : new byte[bytes];
-            Take(bytes).CopyTo(data.Span);
+            ReadOnlyMemory<byte> data = pool is null ? CopyTo(shared.Slice(start.Length - _rest.Length, bytes))
+                : kind != EntryKind.Command ? CopyTo(new byte[bytes])
+                : Rented.IsEmpty || bytes < EntryPool.PooledBytesMin ? CopyTo(pool.Rent(from, bytes))
+                : Keep(bytes);
             entries[i] = new(previousIndex + 1 + i, term, kind, data, checksum);
         }
         return entries;
+    }
+
+    private Memory<byte> CopyTo(Memory<byte> target)
+    {
+        Take(target.Length).CopyTo(target.Span);
+        return target;
+    }
+
+    private ReadOnlyMemory<byte> Keep(int bytes)
+    {
+        ReadOnlyMemory<byte> data = Rented.Slice(Rented.Length - _rest.Length, bytes);
+        Take(bytes);
+        EntrySlab.Of(data)!.Retain();
+        return data;
     }
 
     private Snapshot ReadSnapshot()

@@ -21,17 +21,19 @@ internal interface IOutgoing
     /// <summary>About what the item takes in a frame.</summary>
     long Bytes { get; }
 
-    /// <summary>The entries that the item refers to until it is written.</summary>
+    /// <summary>The entries that the item refers to until it is in a frame.</summary>
     ReadOnlySpan<Entry> Entries => default;
 
-    void WriteTo(ArrayBufferWriter<byte> queue);
+    /// <param name="queue">Takes the bytes.</param>
+    /// <param name="referring">The frame that the queue belongs to, if it may refer to entries.</param>
+    void WriteTo(ArrayBufferWriter<byte> queue, OutgoingFrame? referring = null);
 }
 
 internal readonly struct OutgoingHeartbeat(Heartbeat heartbeat) : IOutgoing
 {
     public long Bytes => 6;
 
-    public void WriteTo(ArrayBufferWriter<byte> queue)
+    public void WriteTo(ArrayBufferWriter<byte> queue, OutgoingFrame? referring = null)
     {
         Span<byte> bytes = queue.GetSpan(6);
         bytes[0] = (byte)ItemKind.Heartbeat;
@@ -46,7 +48,7 @@ internal readonly struct OutgoingNudge(long group) : IOutgoing
 {
     public long Bytes => 9;
 
-    public void WriteTo(ArrayBufferWriter<byte> queue)
+    public void WriteTo(ArrayBufferWriter<byte> queue, OutgoingFrame? referring = null)
     {
         Span<byte> bytes = queue.GetSpan(9);
         bytes[0] = (byte)ItemKind.Nudge;
@@ -76,7 +78,7 @@ internal readonly struct OutgoingMessage(long group, Message message) : IOutgoin
         }
     }
 
-    public void WriteTo(ArrayBufferWriter<byte> queue)
+    public void WriteTo(ArrayBufferWriter<byte> queue, OutgoingFrame? referring = null)
     {
         Span<byte> bytes = queue.GetSpan(HeaderBytes);
         bool isNumbered = message.From.Disk > 1 || message.To.Disk > 1;
@@ -92,13 +94,17 @@ internal readonly struct OutgoingMessage(long group, Message message) : IOutgoin
         queue.Advance(HeaderBytes);
         foreach (ref readonly Entry entry in message.Entries.Span)
         {
-            bytes = queue.GetSpan(EntryHeaderBytes + entry.Data.Length);
+            bytes = queue.GetSpan(EntryHeaderBytes);
             WriteInt64LittleEndian(bytes, entry.Term);
             bytes[8] = (byte)entry.Kind;
             WriteUInt32LittleEndian(bytes[9..], entry.Checksum);
             WriteInt32LittleEndian(bytes[13..], entry.Data.Length);
-            entry.Data.Span.CopyTo(bytes[EntryHeaderBytes..]);
-            queue.Advance(EntryHeaderBytes + entry.Data.Length);
+            queue.Advance(EntryHeaderBytes);
+            if (referring?.TryRefer(entry.Data) != true)
+            {
+                entry.Data.Span.CopyTo(queue.GetSpan(entry.Data.Length));
+                queue.Advance(entry.Data.Length);
+            }
         }
         if (message.Snapshot is { } snapshot)
         {

@@ -12,6 +12,12 @@ internal interface ITransportEvents
     /// <exception cref="InvalidDataException">The frame is malformed.</exception>
     bool OnFrame(NodeId from, ReadOnlySpan<byte> frame);
 
+    /// <summary>Returns memory of a slab into which the transport can receive a frame, or null. The transport releases it.</summary>
+    Memory<byte>? TryRentFrame(NodeId from, int bytes) => null;
+
+    /// <summary>Like <see cref="OnFrame"/>, for memory of <see cref="TryRentFrame"/>. Its entries stay where they are.</summary>
+    bool OnRentedFrame(NodeId from, ReadOnlyMemory<byte> frame) => OnFrame(from, frame.Span);
+
     /// <summary>A peer has accepted a stream of this node. Earlier messages may be lost.</summary>
     void OnAccepted(NodeId peer);
 

@@ -1,12 +1,9 @@
-using System.Buffers;
-using System.Buffers.Binary;
-using System.Runtime.InteropServices;
 using StreamHouse.Raft.Hosting.Pooling;
 
 namespace StreamHouse.Raft.Hosting.Transport;
 
 /// <summary>The items that wait for one connection. The thread that flushes an idle queue begins to send by itself. Thread-safe.</summary>
-/// <remarks>Only the next frame is encoded. Later items still refer to their entries, so a slow peer costs little memory.</remarks>
+/// <remarks>Only the next frame is encoded. Later items still refer to all their entries, so a slow peer costs little memory.</remarks>
 /// <param name="bytesMax">The queue drops items while this much waits. Raft sends them again.</param>
 /// <param name="send">Sends a frame. The memory begins with its length, in <see cref="LengthBytes"/>.</param>
 /// <param name="abort">Ends the connection after a failed send.</param>
@@ -25,24 +22,27 @@ internal sealed class LinkQueue(long bytesMax, Func<ReadOnlyMemory<byte>, ValueT
 
     private readonly Lock _lock = new();
     private readonly Queue<IOutgoing> _later = [];
-    private ArrayBufferWriter<byte> _next = Reset(new());
-    private ArrayBufferWriter<byte> _sent = new();
+    private OutgoingFrame _next = new();
+    private OutgoingFrame _sent = new();
     private long _laterBytes;
     private bool _isSending;
     private bool _isClosed;
+
+    /// <summary>Sends a frame in pieces, so that large entries leave from their slabs. Without it, the queue copies all entries.</summary>
+    public Func<List<ArraySegment<byte>>, Task>? SendPieces { get; init; }
 
     public bool TryAdd<T>(in T item)
         where T : struct, IOutgoing
     {
         lock (_lock)
         {
-            if (_isClosed || _next.WrittenCount + _laterBytes >= bytesMax)
+            if (_isClosed || _next.Bytes + _laterBytes >= bytesMax)
             {
                 return false;
             }
-            if (_later.Count == 0 && _next.WrittenCount < FrameBytes)
+            if (_later.Count == 0 && _next.Bytes < FrameBytes)
             {
-                item.WriteTo(_next);
+                Encode(item);
                 return true;
             }
             EntrySlab.RetainAll(item.Entries);
@@ -57,7 +57,7 @@ internal sealed class LinkQueue(long bytesMax, Func<ReadOnlyMemory<byte>, ValueT
     {
         lock (_lock)
         {
-            if (_isSending || (_next.WrittenCount == LengthBytes && !evenIfEmpty))
+            if (_isSending || (_next.Bytes == 0 && !evenIfEmpty))
             {
                 return;
             }
@@ -72,6 +72,7 @@ internal sealed class LinkQueue(long bytesMax, Func<ReadOnlyMemory<byte>, ValueT
         lock (_lock)
         {
             _isClosed = true;
+            _next.Clear();
             while (_later.TryDequeue(out IOutgoing? item))
             {
                 EntrySlab.ReleaseAll(item.Entries);
@@ -79,14 +80,8 @@ internal sealed class LinkQueue(long bytesMax, Func<ReadOnlyMemory<byte>, ValueT
         }
     }
 
-    private static ArrayBufferWriter<byte> Reset(ArrayBufferWriter<byte> frame)
-    {
-        frame = frame.Capacity > KeptBytesMax ? new() : frame;
-        frame.ResetWrittenCount();
-        frame.GetSpan(LengthBytes);
-        frame.Advance(LengthBytes);
-        return frame;
-    }
+    private void Encode<T>(in T item)
+        where T : IOutgoing => item.WriteTo(_next.Copied, SendPieces is null ? null : _next);
 
     private async Task SendAllAsync()
     {
@@ -94,29 +89,38 @@ internal sealed class LinkQueue(long bytesMax, Func<ReadOnlyMemory<byte>, ValueT
         {
             for (bool isFirst = true; TryTake(isFirst); isFirst = false)
             {
-                Memory<byte> frame = MemoryMarshal.AsMemory(_sent.WrittenMemory);
-                BinaryPrimitives.WriteInt32LittleEndian(frame.Span, frame.Length - LengthBytes);
-                await send(frame).ConfigureAwait(false);
+                await SendAsync(_sent.Finish()).ConfigureAwait(false);
+                _sent.Clear();
             }
         }
         catch (Exception)
         {
+            _sent.Clear();
             abort();
         }
+    }
+
+    private ValueTask SendAsync(List<ArraySegment<byte>> pieces)
+    {
+        if (pieces.Count == 1)
+        {
+            return send(pieces[0]);
+        }
+        return new(SendPieces!(pieces));
     }
 
     private bool TryTake(bool evenIfEmpty)
     {
         lock (_lock)
         {
-            while (_next.WrittenCount < FrameBytes && _later.TryDequeue(out IOutgoing? item))
+            while (_next.Bytes < FrameBytes && _later.TryDequeue(out IOutgoing? item))
             {
                 _laterBytes -= item.Bytes + ItemBytes;
-                item.WriteTo(_next);
+                Encode(item);
                 EntrySlab.ReleaseAll(item.Entries);
             }
-            (_sent, _next) = (_next, Reset(_sent));
-            return _isSending = evenIfEmpty || _sent.WrittenCount > LengthBytes;
+            (_sent, _next) = (_next, _sent);
+            return _isSending = evenIfEmpty || _sent.Bytes > 0;
         }
     }
 }

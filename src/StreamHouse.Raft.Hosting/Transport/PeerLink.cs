@@ -121,7 +121,7 @@ internal sealed class PeerLink : IPeerLink
             _wasPlainRefused = answers[0] != PlainStreams.NoHost;
             return;
         }
-        Open(connection, frame => connection.WriteAsync(frame, CancellationToken.None));
+        Open(connection, frame => connection.WriteAsync(frame, CancellationToken.None), connection.Socket.SendAsync);
         await using Timer pings = new(_ => _queue?.Flush(evenIfEmpty: true), null, PlainStreams.PingInterval, PlainStreams.PingInterval);
         do
         {
@@ -165,7 +165,7 @@ internal sealed class PeerLink : IPeerLink
         }
     }
 
-    private void Open(PeerConnection connection, Func<ReadOnlyMemory<byte>, ValueTask> send)
+    private void Open(PeerConnection connection, Func<ReadOnlyMemory<byte>, ValueTask> send, Func<List<ArraySegment<byte>>, Task>? sendPieces = null)
     {
         (_wasGrpcAccepted, _failures) = (false, 0);
         if (_lane == Lane.Bulk && !_hasRehearsed)
@@ -175,7 +175,7 @@ internal sealed class PeerLink : IPeerLink
             connection.Break();
             return;
         }
-        _queue = new(Access?.QueueBytesMax ?? PeerProtocol.QueueBytesMax, send, connection.Break);
+        _queue = new(Access?.QueueBytesMax ?? PeerProtocol.QueueBytesMax, send, connection.Break) { SendPieces = sendPieces };
         _events.OnAccepted(_greeting.To);
     }
 

@@ -28,7 +28,6 @@ internal sealed class PlainStreams(Func<byte, ITransportEvents?> findHost, strin
     private const int HostAt = DiskAt + 16;
     private const int SecretAt = HostAt + 2;
     private const int SilenceMillisecondsMax = 30_000;
-    private const int BufferBytes = 16 << 10;
 
     private readonly Dictionary<long, Socket> _streams = [];
     private bool _isDisposed;
@@ -104,7 +103,7 @@ internal sealed class PlainStreams(Func<byte, ITransportEvents?> findHost, strin
         try
         {
             socket.ReceiveTimeout = socket.SendTimeout = SilenceMillisecondsMax;
-            Receive(socket, key, events);
+            new PlainReceiver(socket, key.From, events, frameBytesMax).Run(() => findHost(key.Host) == events);
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException or InvalidDataException)
         {
@@ -122,46 +121,6 @@ internal sealed class PlainStreams(Func<byte, ITransportEvents?> findHost, strin
             }
         }
         socket.Dispose();
-    }
-
-    private void Receive(Socket socket, StreamKey key, ITransportEvents events)
-    {
-        (byte[] buffer, int start, int end, long answerAt) = (new byte[BufferBytes], 0, 0, long.MinValue);
-        while (true)
-        {
-            if (Environment.TickCount64 >= answerAt)
-            {
-                answerAt = Environment.TickCount64 + (long)(PingInterval / 2).TotalMilliseconds;
-                socket.Send((ReadOnlySpan<byte>)[Accepted]);
-            }
-            int length = end - start < LinkQueue.LengthBytes ? 0 : ReadInt32LittleEndian(buffer.AsSpan(start));
-            int needed = LinkQueue.LengthBytes + ((uint)length <= frameBytesMax ? length : throw new InvalidDataException("A frame is too large."));
-            if (end - start >= needed)
-            {
-                // A ping proves only the connection, so the host does not see it.
-                if (length > 0 ? !events.OnFrame(key.From, buffer.AsSpan(start + LinkQueue.LengthBytes, length)) : findHost(key.Host) != events)
-                {
-                    return;
-                }
-                start += needed;
-                continue;
-            }
-            if (start > 0 || needed > buffer.Length)
-            {
-                bool fits = needed <= buffer.Length && buffer.Length <= LinkQueue.KeptBytesMax;
-                byte[] next = fits ? buffer : GC.AllocateUninitializedArray<byte>(needed + (needed / 4) + BufferBytes);
-                buffer.AsSpan(start..end).CopyTo(next);
-                (buffer, start, end) = (next, 0, end - start);
-            }
-
-            // Reading far beyond this frame would only leave more bytes to move.
-            int read = socket.Receive(buffer.AsSpan(end..Math.Min(buffer.Length, needed + BufferBytes)));
-            if (read == 0)
-            {
-                return;
-            }
-            end += read;
-        }
     }
 
     private readonly record struct StreamKey(byte Host, NodeId From, Lane Lane)
