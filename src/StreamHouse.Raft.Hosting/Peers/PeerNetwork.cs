@@ -287,17 +287,19 @@ internal sealed class PeerNetwork(
                 groups.OnNudge(group, from);
                 continue;
             }
-            Message message = reader.ReadMessage() with
+            Message message = reader.ReadMessage();
+            try
             {
-                ClusterId = CoreClusterId,
-                From = reader.ReadReplica(kind, from),
-                To = reader.ReadReplica(kind, options.Node),
-            };
-            if (IsAdmitted)
-            {
-                groups.OnMessage(group, message, before - reader.RemainingBytes);
+                message = message with { ClusterId = CoreClusterId, From = reader.ReadReplica(kind, from), To = reader.ReadReplica(kind, options.Node) };
+                if (IsAdmitted)
+                {
+                    groups.OnMessage(group, message, before - reader.RemainingBytes);
+                }
             }
-            EntrySlab.ReleaseAll(message.Entries.Span);
+            finally
+            {
+                EntrySlab.ReleaseAll(message.Entries.Span);
+            }
         }
         return true;
     }

@@ -8,6 +8,9 @@ namespace StreamHouse.Raft.Hosting.Transport;
 /// <param name="pool">Gives the entries their memory. The caller must release them.</param>
 internal ref struct FrameReader(ReadOnlySpan<byte> frame, EntryPool? pool = null, NodeId from = default)
 {
+    /// <summary>What <see cref="PeekFirstEntryBytes"/> needs of a frame.</summary>
+    public const int PeekedBytes = OutgoingMessage.HeaderBytes + OutgoingMessage.EntryHeaderBytes;
+
     /// <summary>The longest interval that any valid tick gives.</summary>
     private const int HeartbeatMillisecondsMax = Pacemaker.IdleHeartbeatTicks * 60_000;
 
@@ -17,6 +20,14 @@ internal ref struct FrameReader(ReadOnlySpan<byte> frame, EntryPool? pool = null
     public ReadOnlyMemory<byte> Rented { get; init; }
 
     public readonly int RemainingBytes => _rest.Length;
+
+    /// <summary>Returns the size that the frame claims for its first entry, or 0 if it does not begin with one.</summary>
+    public static int PeekFirstEntryBytes(ReadOnlySpan<byte> start)
+    {
+        bool isMessage = (ItemKind)start[0] is ItemKind.Message or ItemKind.NumberedMessage;
+        int count = ReadInt32LittleEndian(start[(OutgoingMessage.HeaderBytes - sizeof(int))..]);
+        return isMessage && count > 0 ? ReadInt32LittleEndian(start[(PeekedBytes - sizeof(int))..]) : 0;
+    }
 
     public ItemKind ReadKind() =>
         (ItemKind)Take(1)[0] is var kind and >= ItemKind.Heartbeat and <= ItemKind.NumberedMessage ? kind : throw Malformed("an unknown item");
@@ -52,11 +63,16 @@ internal ref struct FrameReader(ReadOnlySpan<byte> frame, EntryPool? pool = null
         {
             throw Malformed("more entries than bytes");
         }
-        return message with
+        Entry[]? entries = count == 0 ? null : ReadEntries(message.Index, count);
+        try
         {
-            Entries = count == 0 ? default : ReadEntries(message.Index, count),
-            Snapshot = message.Kind == MessageKind.Snapshot ? ReadSnapshot() : null,
-        };
+            return message with { Entries = entries, Snapshot = message.Kind == MessageKind.Snapshot ? ReadSnapshot() : null };
+        }
+        catch (InvalidDataException)
+        {
+            EntrySlab.ReleaseAll(entries);
+            throw;
+        }
     }
 
     private static InvalidDataException Malformed(string problem) => new($"A frame contains {problem}. Check that all nodes run the same version.");

@@ -61,7 +61,7 @@ internal readonly struct OutgoingNudge(long group) : IOutgoing
 internal readonly struct OutgoingMessage(long group, Message message) : IOutgoing
 {
     public const int EntryHeaderBytes = 17;
-    private const int HeaderBytes = 62;
+    public const int HeaderBytes = 62;
 
     public ReadOnlySpan<Entry> Entries => message.Entries.Span;
 

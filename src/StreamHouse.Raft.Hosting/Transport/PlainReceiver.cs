@@ -16,6 +16,9 @@ internal sealed class PlainReceiver(Socket socket, NodeId from, ITransportEvents
     /// <summary>A frame goes straight into a slab if this much of it is still to come.</summary>
     private const int RentedBytesMin = 32 << 10;
 
+    /// <summary>Its first entry must also have this size. The headers of small entries would fill the slab.</summary>
+    private const int RentedEntryBytesMin = 4 << 10;
+
     private byte[] _buffer = new byte[BufferBytes];
     private int _start;
     private int _end;
@@ -44,7 +47,7 @@ internal sealed class PlainReceiver(Socket socket, NodeId from, ITransportEvents
 
     private bool TryPassFrame(int length)
     {
-        if (length - Buffered < RentedBytesMin || events.TryRentFrame(from, length) is not { } frame)
+        if (!SuitsSlab(length) || events.TryRentFrame(from, length) is not { } frame)
         {
             return TryBuffer(length) && events.OnFrame(from, Take(length));
         }
@@ -57,6 +60,9 @@ internal sealed class PlainReceiver(Socket socket, NodeId from, ITransportEvents
             EntrySlab.Of(frame)!.Release();
         }
     }
+
+    private bool SuitsSlab(int length) => length - Buffered >= RentedBytesMin && TryBuffer(FrameReader.PeekedBytes)
+        && FrameReader.PeekFirstEntryBytes(_buffer.AsSpan(_start.._end)) >= RentedEntryBytesMin;
 
     private ReadOnlySpan<byte> Take(int bytes)
     {
