@@ -130,10 +130,13 @@ internal sealed class HealthMonitor(
     private async Task<HealthReport> CheckOwnAsync(CancellationToken ct)
     {
         bool isJoining = IsJoining();
-        Task metadata = isJoining ? Task.CompletedTask : checkMetadata(ct);
+        Task? metadata = isJoining ? null : checkMetadata(ct);
         Task objects = ports.Objects.CheckAsync(ct);
         Task<string?>? agentFault = agentCheck?.FindFaultAsync(ct);
-        await RecordAsync(metadata, health.Metadata, ct);
+        if (metadata is not null)
+        {
+            await RecordAsync(metadata, health.Metadata, ct);
+        }
         await RecordAsync(objects, health.Objects, ct);
         HealthCheck[] checks =
         [

@@ -25,14 +25,14 @@ internal static partial class Rehearsal
     /// <summary>Never fails, because only speed depends on it.</summary>
     public static async Task TryRunAsync(ReplicatedNode real, ILogger log)
     {
+        using CancellationTokenSource late = new(Patience);
         try
         {
-            using CancellationTokenSource late = new(Patience);
             real.RehearseLeading();
             await RunAsync(late.Token);
             await LosePeerAsync(late.Token);
         }
-        catch (OperationCanceledException)
+        catch (OperationCanceledException) when (late.IsCancellationRequested)
         {
             GaveUp(log, Patience.TotalSeconds);
         }
