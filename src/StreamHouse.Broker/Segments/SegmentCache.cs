@@ -121,7 +121,7 @@ public sealed class SegmentCache : IDisposable
     /// <summary>Returns the block that contains <paramref name="position"/>, loading it if necessary. The caller receives a reference.</summary>
     /// <exception cref="BrokerException">
     /// <see cref="BrokerErrorCode.DataDamaged"/> if the object is missing or too short, <see cref="BrokerErrorCode.StorageFailed"/> if the store does
-    /// not respond.
+    /// not respond, <see cref="BrokerErrorCode.ShuttingDown"/> if the cache is closed.
     /// </exception>
     internal async ValueTask<SegmentBlock> GetAsync(SegmentSource source, long position, CancellationToken ct)
     {
@@ -131,7 +131,10 @@ public sealed class SegmentCache : IDisposable
         Task loaded;
         lock (_lock)
         {
-            ObjectDisposedException.ThrowIf(_disposed, this);
+            if (_disposed)
+            {
+                throw Closed();
+            }
             block = FindOrAdd(source, StartOf(source, position), out bool added);
             if (block.Buffer is not null)
             {
@@ -291,6 +294,10 @@ public sealed class SegmentCache : IDisposable
         _stopping.Dispose();
     }
 
+    // A stopping server does not wait for the reads that have begun.
+    private static BrokerException Closed(Exception? cause = null) =>
+        new(BrokerErrorCode.ShuttingDown, "The server has stopped. Retry until it is back.", cause);
+
     private long StartOf(in SegmentSource source, long position) => position & -(long)BlockBytesOf(source);
 
     private SegmentBlock FindOrAdd(in SegmentSource source, long start, out bool added)
@@ -358,9 +365,9 @@ public sealed class SegmentCache : IDisposable
             {
                 failure = new BrokerException(BrokerErrorCode.StorageFailed, $"Object '{block.Source.Key}' cannot be read. {e.Message}", e);
             }
-            catch (OperationCanceledException e)
+            catch (Exception e) when (e is OperationCanceledException || _stopping.IsCancellationRequested)
             {
-                failure = new BrokerException(BrokerErrorCode.ShuttingDown, "The segment cache is closed.", e);
+                failure = Closed(e);
             }
             catch (Exception e)
             {
@@ -382,7 +389,7 @@ public sealed class SegmentCache : IDisposable
     {
         lock (_lock)
         {
-            block.Failure = failure ?? (_disposed ? new BrokerException(BrokerErrorCode.ShuttingDown, "The segment cache is closed.") : null);
+            block.Failure = failure ?? (_disposed ? Closed() : null);
             if (block.Failure is null)
             {
                 block.Buffer = buffer;

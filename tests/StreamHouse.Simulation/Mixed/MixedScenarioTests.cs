@@ -34,6 +34,9 @@ public sealed class MixedScenarioTests
     public void Workers_repeat_what_a_mirror_had_not_copied_if_a_restore_falls_back_to_its_checkpoint() => SharedRuns.ShouldHold("mixed", 123300053);
 
     [Fact]
+    public void A_fetch_that_outlasts_its_servers_stop_gets_an_error_to_retry() => SharedRuns.ShouldHold("mixed", 124105425);
+
+    [Fact]
     public void A_queue_follows_its_source_after_a_failback_although_old_locks_end() => SharedRuns.ShouldHold("mixed", 120100500);
 
     [Fact]

@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Tests.Objects;
 
@@ -187,7 +188,26 @@ public sealed class SegmentCacheTests
         world.Cache.Bytes.ShouldBeGreaterThan(0);
         world.Cache.Dispose();
         world.Cache.Bytes.ShouldBe(0);
-        await Should.ThrowAsync<ObjectDisposedException>(world.ReadAsync(row, 0, 10));
+        (await Should.ThrowAsync<BrokerException>(world.ReadAsync(row, 0, 10))).Code.ShouldBe(BrokerErrorCode.ShuttingDown);
+    }
+
+    [Fact]
+    public async Task Closing_tells_running_and_waiting_reads_to_retry()
+    {
+        using var world = new SegmentWorld(new SegmentCacheOptions { LoadsInFlightMax = 1 });
+        SegmentRow first = (await world.PutAsync(SegmentWorld.Build(1, world.Slice(0, 1, null, SegmentWorld.Batch(0, 3, 1000)))))[0];
+        SegmentRow second = (await world.PutAsync(SegmentWorld.Build(2, world.Slice(1, 1, null, SegmentWorld.Batch(0, 3, 1000)))))[0];
+        var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        world.Memory.BeforeRead = (_, _) => gate.Task;
+        Task[] reads = [world.ReadAsync(first, 0, 10), world.ReadAsync(second, 0, 10)];
+
+        world.Cache.Dispose();
+        gate.SetResult();
+
+        foreach (Task read in reads)
+        {
+            (await Should.ThrowAsync<BrokerException>(read)).Code.ShouldBe(BrokerErrorCode.ShuttingDown);
+        }
     }
 
     [Fact]

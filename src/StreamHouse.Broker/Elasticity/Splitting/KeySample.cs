@@ -42,7 +42,7 @@ internal sealed class KeySample(int partitions)
             {
                 ReadsAsFollower = true,
             };
-            using FetchResult result = await FetchAsync(source, request, ct);
+            using FetchResult result = await source.FetchAsync(request, ct);
             PartitionFetch fetch = result.Partitions[0];
             if (fetch.Error is not (BrokerErrorCode.None or BrokerErrorCode.OffsetOutOfRange))
             {
@@ -87,19 +87,6 @@ internal sealed class KeySample(int partitions)
             int next = KeyPartitioner.PartitionOf(key, 2 * partitions, hash);
             _misplaced[(int)hash] += next % partitions == partition ? 0 : 1;
             _moved[(int)hash] += next >= partitions ? 1 : 0;
-        }
-    }
-
-    // A stopping server closes its caches without waiting for the check of a split.
-    private static async Task<FetchResult> FetchAsync(IPartitions source, FetchRequest request, CancellationToken ct)
-    {
-        try
-        {
-            return await source.FetchAsync(request, ct);
-        }
-        catch (ObjectDisposedException)
-        {
-            throw new BrokerException(BrokerErrorCode.ShuttingDown, "The server is stopping, so it has not begun the split.");
         }
     }
 }
