@@ -46,6 +46,11 @@ public sealed class ConnectionErrorTests
     }
 
     [Fact]
+    public void Unknown_method_points_to_the_servers_version() =>
+        ErrorMapping.ToException(new RpcException(new Status(StatusCode.Unimplemented, "Method is unimplemented.")))
+            .Message.ShouldBe("Method is unimplemented. If this server is older than the client, ask an upgraded one.");
+
+    [Fact]
     public async Task Server_that_does_not_accept_the_connection_is_named_as_the_cause()
     {
         using Socket full = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
