@@ -97,6 +97,7 @@ internal sealed class QuorumHosting(Surroundings host, DataFolder? folder, Liste
             Pause = settings.ReplicaPause,
             ReservedBytes = settings.ReservedBytes,
             Workers = Math.Clamp(Environment.ProcessorCount / 4, 1, 4),
+            Pool = new(FreePages: MemoryPages.Release),
         };
         IHostPorts raft = port.Port.CreateRaftPorts(links.Access with { Service = NodePort.ReplicasService, QueueBytesMax = 48 << 20 });
 

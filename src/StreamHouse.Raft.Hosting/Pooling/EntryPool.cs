@@ -16,6 +16,9 @@ internal sealed class EntryPool(PoolOptions options)
 
     public int SlabsInUse => Volatile.Read(ref _slabsInUse);
 
+    /// <summary>Whether memory of this size gets an array of its own, which is not reused.</summary>
+    public bool IsOversized(int bytes) => bytes > options.SlabBytes;
+
     /// <summary>Returns memory with one reference. It comes from the heap if no slab is free, because only further entries can free one.</summary>
     public Memory<byte> Rent(NodeId leader, int bytes) => TryCut(leader, bytes, wastedBytesMax: int.MaxValue) ?? GC.AllocateUninitializedArray<byte>(bytes);
 
@@ -35,9 +38,13 @@ internal sealed class EntryPool(PoolOptions options)
 
     private Memory<byte>? TryCut(NodeId leader, int bytes, int wastedBytesMax)
     {
-        if (bytes < PooledBytesMin || bytes > options.SlabBytes)
+        if (bytes < PooledBytesMin)
         {
             return null;
+        }
+        if (IsOversized(bytes))
+        {
+            return new EntrySlab(GC.AllocateUninitializedArray<byte>(bytes, pinned: true), Drop).Memory;
         }
         lock (_lock)
         {
@@ -63,6 +70,12 @@ internal sealed class EntryPool(PoolOptions options)
         return new(_idle.TryPop(out byte[]? array) ? array : GC.AllocateUninitializedArray<byte>(options.SlabBytes, pinned: true), Return);
     }
 
+    private void Drop(byte[] array)
+    {
+        options.OnFree?.Invoke(array);
+        options.FreePages?.Invoke(array);
+    }
+
     private void Return(byte[] array)
     {
         options.OnFree?.Invoke(array);
@@ -75,7 +88,9 @@ internal sealed class EntryPool(PoolOptions options)
 }
 
 /// <summary>The size of an <see cref="EntryPool"/>.</summary>
-/// <param name="SlabBytes">A larger entry comes from the heap.</param>
+/// <param name="SlabBytes">A larger entry gets an array of its own.</param>
 /// <param name="SlabsMax">Limits the memory that a few old entries can hold.</param>
 /// <param name="OnFree">Sees each released array. The simulation overwrites it.</param>
-internal sealed record PoolOptions(int SlabBytes = (2 << 20) + 4096, int SlabsMax = 64, Action<byte[]>? OnFree = null);
+/// <param name="FreePages">Gives a released array of one entry back to the system. The collector would wait until many of them are dead.</param>
+internal sealed record PoolOptions(
+    int SlabBytes = (2 << 20) + 4096, int SlabsMax = 64, Action<byte[]>? OnFree = null, Action<Memory<byte>>? FreePages = null);

@@ -94,12 +94,16 @@ internal ref struct FrameReader(ReadOnlySpan<byte> frame, EntryPool? pool = null
             (long term, var kind, uint checksum, int bytes) = (ReadNumber(), (EntryKind)Take(1)[0], (uint)ReadInt(), ReadInt());
             ReadOnlyMemory<byte> data = pool is null ? CopyTo(shared.Slice(start.Length - _rest.Length, bytes))
                 : kind != EntryKind.Command ? CopyTo(new byte[bytes])
-                : Rented.IsEmpty || bytes < EntryPool.PooledBytesMin ? CopyTo(pool.Rent(from, bytes))
-                : Keep(bytes);
+                : MayStay(bytes) ? Keep(bytes)
+                : CopyTo(pool.Rent(from, bytes));
             entries[i] = new(previousIndex + 1 + i, term, kind, data, checksum);
         }
         return entries;
     }
+
+    // A small entry must not hold an oversized frame, because the pool does not limit those.
+    private readonly bool MayStay(int bytes) =>
+        !Rented.IsEmpty && bytes >= EntryPool.PooledBytesMin && pool!.IsOversized(bytes) == pool.IsOversized(Rented.Length);
 
     private Memory<byte> CopyTo(Memory<byte> target)
     {

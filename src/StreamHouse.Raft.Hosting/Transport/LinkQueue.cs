@@ -14,6 +14,9 @@ internal sealed class LinkQueue(long bytesMax, Func<ReadOnlyMemory<byte>, ValueT
     /// <summary>A larger buffer is dropped after its frame.</summary>
     public const int KeptBytesMax = 4 << 20;
 
+    /// <summary>A receiver always rents a larger frame. Its buffer would be too large to keep, and would wait for the collector.</summary>
+    public const int BufferedBytesMax = KeptBytesMax / 4 * 3;
+
     /// <summary>A frame takes no further item beyond this size.</summary>
     private const int FrameBytes = 256 << 10;
 

@@ -152,20 +152,22 @@ internal sealed class PeerLink : IPeerLink
             return;
         }
         session.CancelAfter(Timeout.InfiniteTimeSpan);
-        Open(connection, frame =>
-        {
-            MemoryMarshal.TryGetArray(frame[LinkQueue.LengthBytes..], out ArraySegment<byte> bytes);
-            return new(call.RequestStream.WriteAsync(new(bytes), CancellationToken.None));
-        });
+        Open(connection, SendAsync, pieces => call.RequestStream.WriteAsync(Frame.Of(pieces), CancellationToken.None));
         Task ended = call.ResponseStream.MoveNext(CancellationToken.None);
         await ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (ended.Exception?.InnerException is RpcException failure && PeerProtocol.FromStatus(failure.Status) is { } refusal)
         {
             _events.OnRefused(_greeting.To, refusal);
         }
+
+        ValueTask SendAsync(ReadOnlyMemory<byte> frame)
+        {
+            MemoryMarshal.TryGetArray(frame[LinkQueue.LengthBytes..], out ArraySegment<byte> bytes);
+            return new(call.RequestStream.WriteAsync(new(bytes), CancellationToken.None));
+        }
     }
 
-    private void Open(PeerConnection connection, Func<ReadOnlyMemory<byte>, ValueTask> send, Func<List<ArraySegment<byte>>, Task>? sendPieces = null)
+    private void Open(PeerConnection connection, Func<ReadOnlyMemory<byte>, ValueTask> send, Func<List<ArraySegment<byte>>, Task> sendPieces)
     {
         (_wasGrpcAccepted, _failures) = (false, 0);
         if (_lane == Lane.Bulk && !_hasRehearsed)

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Globalization;
 using Grpc.Core;
 using StreamHouse.Raft.Hosting.Identity;
@@ -20,26 +19,17 @@ internal static class PeerProtocol
 
     public const string Service = "streamhouse.raft.v1.Peer";
 
-    // A received frame is in a pooled array. The receiver returns it.
-    private static readonly Marshaller<Frame> Frames = new(
-        (frame, context) =>
-        {
-            context.SetPayloadLength(frame.Bytes.Count);
-            context.GetBufferWriter().Write(frame.Bytes);
-            context.Complete();
-        },
-        context =>
-        {
-            byte[] bytes = ArrayPool<byte>.Shared.Rent(context.PayloadLength);
-            context.PayloadAsReadOnlySequence().CopyTo(bytes);
-            return new(new(bytes, 0, context.PayloadLength));
-        });
-
     /// <summary>A queue takes one more message while it is below its limit. An append has at most 1 MiB, unless it has a single entry.</summary>
     public static int FrameBytesMax(int itemBytesMax) => QueueBytesMax + itemBytesMax + (2 << 20);
 
-    public static Method<Frame, Frame> MethodOf(Lane lane, string service = Service) =>
-        new(MethodType.DuplexStreaming, service, lane.ToString(), Frames, Frames);
+    /// <param name="lane">The lane.</param>
+    /// <param name="service">The name of the gRPC service.</param>
+    /// <param name="rent">See <see cref="Frame.Read"/>.</param>
+    public static Method<Frame, Frame> MethodOf(Lane lane, string service = Service, Func<int, Memory<byte>?>? rent = null)
+    {
+        Marshaller<Frame> frames = new(static (frame, context) => frame.Write(context), context => Frame.Read(context, rent));
+        return new(MethodType.DuplexStreaming, service, lane.ToString(), frames, frames);
+    }
 
     public static Metadata ToHeaders(Greeting greeting) => new()
     {
@@ -65,6 +55,3 @@ internal static class PeerProtocol
             ? new(status.Detail, status.StatusCode == StatusCode.AlreadyExists)
             : null;
 }
-
-/// <summary>One gRPC message: the encoded messages of many groups.</summary>
-internal sealed record Frame(ArraySegment<byte> Bytes);

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
@@ -16,8 +15,21 @@ internal sealed class PeerService(Func<ITransportEvents?> host, string service =
     {
         foreach (Lane lane in Enum.GetValues<Lane>())
         {
-            context.AddDuplexStreamingMethod(
-                PeerProtocol.MethodOf(lane, service), [], (_, frames, responses, call) => ReceiveAsync(lane, frames, responses, call));
+            // Such a frame is too large for a slab, so its sender does not matter.
+            Method<Frame, Frame> method = PeerProtocol.MethodOf(lane, service, bytes => host()?.TryRentFrame(default, bytes));
+            context.AddDuplexStreamingMethod(method, [], (_, frames, responses, call) => ReceiveAsync(lane, frames, responses, call));
+        }
+    }
+
+    private static bool Pass(ITransportEvents events, NodeId from, Frame frame)
+    {
+        try
+        {
+            return frame.Rented.IsEmpty ? events.OnFrame(from, frame.Bytes) : events.OnRentedFrame(from, frame.Rented);
+        }
+        finally
+        {
+            frame.Release();
         }
     }
 
@@ -49,8 +61,7 @@ internal sealed class PeerService(Func<ITransportEvents?> host, string service =
             bool isPeer = true;
             while (isPeer && await frames.MoveNext(CancellationToken.None))
             {
-                isPeer = events.OnFrame(greeting.From, frames.Current.Bytes);
-                ArrayPool<byte>.Shared.Return(frames.Current.Bytes.Array!);
+                isPeer = Pass(events, greeting.From, frames.Current);
             }
         }
         catch (InvalidDataException e)

@@ -47,7 +47,8 @@ internal sealed class PlainReceiver(Socket socket, NodeId from, ITransportEvents
 
     private bool TryPassFrame(int length)
     {
-        if (!SuitsSlab(length) || events.TryRentFrame(from, length) is not { } frame)
+        bool rents = length > LinkQueue.BufferedBytesMax || SuitsSlab(length);
+        if (!rents || events.TryRentFrame(from, length) is not { } frame)
         {
             return TryBuffer(length) && events.OnFrame(from, Take(length));
         }

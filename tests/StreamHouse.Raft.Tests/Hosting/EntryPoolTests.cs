@@ -23,6 +23,20 @@ public sealed class EntryPoolTests
     }
 
     [Fact]
+    public void Oversized_entry_frees_its_pages_with_its_last_reference()
+    {
+        List<int> freed = [];
+        EntryPool pool = new(new(Bytes, FreePages: memory => freed.Add(memory.Length)));
+        EntrySlab slab = EntrySlab.Of(pool.Rent(new(1), Bytes + 1)).ShouldNotBeNull();
+        slab.Retain();
+
+        slab.Release();
+        freed.ShouldBeEmpty();
+        slab.Release();
+        freed.ShouldBe([Bytes + 1]);
+    }
+
+    [Fact]
     public void Each_leader_has_its_own_slabs_and_small_entries_hold_none()
     {
         EntrySlab.Of(_pool.Rent(new(1), 100)).ShouldBeSameAs(EntrySlab.Of(_pool.Rent(new(1), 100)));
@@ -96,6 +110,29 @@ public sealed class EntryPoolTests
             checker.Group = hosts[node].Groups.Add(new(group, 1, "orders"u8.ToArray()), node == 1 ? [Id(1)] : [], checker);
             return checker;
         }
+    }
+
+    [Fact]
+    [Full]
+    public async Task Oversized_entry_crosses_grpc_intact_and_both_nodes_free_its_pages()
+    {
+        const int EntryBytes = LinkQueue.BufferedBytesMax + 1;
+        await using ManagedHosts hosts = new();
+        await hosts.StartAsync(1);
+        await hosts.StartAsync(2);
+        (Checker leader, Checker follower) = (new(), new());
+        leader.Group = hosts[1].Groups.Add(new(1, 1, "orders"u8.ToArray()), [Id(1)], leader);
+        follower.Group = hosts[2].Groups.Add(new(1, 1, "orders"u8.ToArray()), [], follower);
+        await Eventually.TrueAsync(() => leader.Group.ChangeMembershipAsync(new([Id(1)], [Id(2)]), leader.Term));
+
+        leader.Group.Propose(Fill(hosts.Pools[1], EntryBytes), leader.Term);
+
+        await Eventually.TrueAsync(() => follower.Applied == 1, "the follower has the entry");
+        hosts[1].Groups.Remove(1, leavesTombstone: false);
+        hosts[2].Groups.Remove(1, leavesTombstone: false);
+        await Eventually.TrueAsync(() => hosts.Freed.Contains((1, EntryBytes)), "the leader has freed the entry");
+        await Eventually.TrueAsync(() => hosts.Freed.Any(freed => freed is (2, > EntryBytes)), "the follower has freed the frame");
+        hosts.Freed.ShouldNotContain((2, EntryBytes), "the entry has stayed in its frame");
     }
 
     private static Memory<byte> Fill(EntryPool pool, int bytes)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Net;
 using System.Text;
@@ -17,6 +18,9 @@ internal sealed class ManagedHosts : IAsyncDisposable
 
     public Dictionary<int, EntryPool> Pools { get; } = [];
 
+    /// <summary>The oversized arrays that the pools have given back.</summary>
+    public ConcurrentBag<(int Node, int Bytes)> Freed { get; } = [];
+
     public int Serving { get; set; }
 
     public int Full { get; set; }
@@ -33,7 +37,7 @@ internal sealed class ManagedHosts : IAsyncDisposable
     public async Task StartAsync(int node)
     {
         await (_hosts.GetValueOrDefault(node)?.DisposeAsync() ?? ValueTask.CompletedTask);
-        Pools[node] = new(new(SlabBytes: 4096, SlabsMax: 200, OnFree: array => Array.Clear(array)));
+        Pools[node] = new(new(SlabBytes: 4096, SlabsMax: 200, OnFree: array => Array.Clear(array), FreePages: m => Freed.Add((node, m.Length))));
         RaftHostOptions options = new()
         {
             ClusterId = "test",

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using StreamHouse.Raft.Hosting;
@@ -15,8 +16,11 @@ public sealed class RentedFrameTests : IAsyncLifetime
     private static readonly NodeId Leader = new(2);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("raft-rented-").FullName;
-    private readonly EntryPool _pool = new(new());
+    private readonly ConcurrentQueue<int> _freed = [];
+    private readonly EntryPool _pool;
     private RaftHost _host = null!;
+
+    public RentedFrameTests() => _pool = new(new(FreePages: memory => _freed.Enqueue(memory.Length)));
 
     public async ValueTask InitializeAsync()
     {
@@ -26,6 +30,7 @@ public sealed class RentedFrameTests : IAsyncLifetime
             Node = new(1),
             Listen = FreePorts.Take(),
             Peers = new Dictionary<NodeId, EndPoint>(),
+            EntryBytesMax = 6 << 20,
             DiskStallTimeout = TimeSpan.FromMinutes(5),
             Managed = new(TimeSpan.FromMinutes(5), () => false, () => false) { Pool = _pool },
         };
@@ -61,6 +66,25 @@ public sealed class RentedFrameTests : IAsyncLifetime
 
         await Eventually.TrueAsync(async () => await tail.ReadAsync(node => node.LastIndex) == 2);
         EntrySlab.SegmentOf(_pool.Rent(Leader, 64)).Offset.ShouldBe(ItemsOf([Append(0, 100_000)]).Length);
+    }
+
+    [Fact]
+    public async Task Oversized_frame_lives_as_long_as_its_oversized_entry_and_not_as_its_small_one()
+    {
+        Tail tail = Follow();
+        byte[] frame = ItemsOf([Append(0, 100), Append(1, 5 << 20)]);
+
+        await ReceiveAsync([frame]);
+
+        await Eventually.TrueAsync(async () => await tail.ReadAsync(node => node.LastIndex) == 3);
+        _freed.ShouldBeEmpty();
+
+        // A later leader replaces only the large entry.
+        Entry[] replacement = [Entry.Create(3, 3, EntryKind.Command, new byte[100])];
+        await ReceiveAsync([ItemsOf([Append(1, 100) with { Term = 3, Entries = replacement }])]);
+
+        await Eventually.TrueAsync(() => !_freed.IsEmpty, "the frame's pages are free");
+        _freed.ShouldBe([frame.Length]);
     }
 
     // A stream that lags has frames of 256 KiB. An append of one small batch has about as many bytes of headers as of data.
