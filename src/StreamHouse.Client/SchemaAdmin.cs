@@ -285,10 +285,10 @@ public sealed class SchemaAdmin
         {
             return await _caller.CallAsync(method, request, isRepeatable, ct).OffContext();
         }
-        catch (StreamHouseException e) when (e.InnerException is RpcException { StatusCode: StatusCode.Unimplemented } && !e.IsResponse)
+        catch (StreamHouseException e) when (e.InnerException is RpcException { StatusCode: StatusCode.Unimplemented } unknown && !e.IsResponse)
         {
             throw new StreamHouseException(
-                StreamHouseErrorCode.Protocol, $"The server has no schema registry. Upgrade it, or check the address. {e.Message}", inner: e);
+                StreamHouseErrorCode.Protocol, $"The server has no schema registry. Upgrade it, or check the address. {unknown.Status.Detail}", inner: e);
         }
     }
 }

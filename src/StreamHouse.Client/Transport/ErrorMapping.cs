@@ -86,7 +86,8 @@ internal static class ErrorMapping
             $"The proxy in front of the servers reached none of them. {failure.Status.Detail}",
         _ when failure.Status.Detail.StartsWith(NoGrpc, StringComparison.Ordinal) => $"{failure.Status.Detail} {PortHint}",
         _ when failure.Status is { StatusCode: StatusCode.DeadlineExceeded, Detail: "" } => "The server did not respond in time.",
-        _ when failure.StatusCode == StatusCode.Unimplemented => $"{failure.Status.Detail} If this server is older than the client, ask an upgraded one.",
+        _ when failure.StatusCode == StatusCode.Unimplemented =>
+            $"{failure.Status.Detail} If this server is older than the client, ask an upgraded one.".TrimStart(),
         _ => failure.Status.Detail,
     };
 
