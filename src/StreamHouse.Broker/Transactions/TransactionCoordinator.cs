@@ -48,7 +48,8 @@ internal sealed class TransactionCoordinator : ITransactionCoordinator, ITransac
         _markers = new MarkerWriter(services, writeMarker);
         _rows = new TransactionRows(services, _markers);
         _requests = new ProducerRequests(services, _rows, _markers, newProducerId);
-        _claims = new((id, producer, take) => GrowAsync(id, () => _requests.AddAsync(id, producer, take(), isImplicit: true, CancellationToken.None)));
+        _claims = new(
+            services.Clock, (id, producer, take) => GrowAsync(id, () => _requests.AddAsync(id, producer, take(), isImplicit: true, CancellationToken.None)));
         _aborts = new OperatorAborts(services, _rows, _markers, open, newProducerId);
         Scan = new TransactionScan(services, _rows, _markers, shards);
         services.Metrics.Observe(BrokerGauge.UnfinishedTransactions, () => Scan.Unfinished);

@@ -53,7 +53,7 @@ public sealed class ClaimTests : CoordinatorRig
     public async Task Waiting_claims_share_a_write_only_within_their_epoch()
     {
         TaskCompletionSource turn = new();
-        JoinedClaims claims = new(async (_, _, take) =>
+        JoinedClaims claims = new(TimeProvider.System, async (_, _, take) =>
         {
             await turn.Task;
             return take().Count;
@@ -69,7 +69,7 @@ public sealed class ClaimTests : CoordinatorRig
     public async Task Claim_of_any_thread_ends_after_its_own_write()
     {
         ConcurrentDictionary<TopicPartition, bool> written = [];
-        JoinedClaims claims = new((_, _, take) => Task.Run(() => take().Count(partition => written.TryAdd(partition, true))));
+        JoinedClaims claims = new(TimeProvider.System, (_, _, take) => Task.Run(() => take().Count(partition => written.TryAdd(partition, true))));
 
         await Parallel.ForAsync(0, 5000, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (i, _) =>
         {
