@@ -104,7 +104,7 @@ internal sealed class FolderWriter(DurableFiles files, string root, int stepByte
             };
             foreach (ReadOnlyMemory<byte> piece in content)
             {
-                file.Append(piece.Span, ct);
+                file.Append(piece, ct);
                 progress?.Report(piece.Length);
             }
             file.Finish();

@@ -12,6 +12,11 @@ namespace StreamHouse.Storage.Objects;
 /// </summary>
 internal sealed class ObjectFile : IDisposable
 {
+    // More pieces in a step are so small that pinning each for the system costs more than copying it.
+    private const int PiecesMax = 256;
+
+    // The bytes of this step that are not in its buffer yet.
+    private readonly List<ReadOnlyMemory<byte>> _pieces = [];
     private readonly DurableFiles _files;
     private readonly string _path;
     private readonly SafeFileHandle _file;
@@ -19,6 +24,7 @@ internal sealed class ObjectFile : IDisposable
     private readonly DirectFile? _direct;
     private long _written;
     private int _used;
+    private int _copied;
     private bool? _hasRoom;
     private int _stepBytes;
 
@@ -40,8 +46,8 @@ internal sealed class ObjectFile : IDisposable
     /// <summary>Asks once for room in the page cache. If there is some, a paced file leaves those steps there that no append waits for.</summary>
     public Func<bool>? TryMakeRoom { get; init; }
 
-    /// <summary>Appends bytes. Cancellation takes effect between two writes to disk.</summary>
-    public void Append(ReadOnlySpan<byte> bytes, CancellationToken ct)
+    /// <summary>Appends bytes, which must not change until <see cref="Finish"/>. Cancellation takes effect between two writes to disk.</summary>
+    public void Append(ReadOnlyMemory<byte> bytes, CancellationToken ct)
     {
         while (!bytes.IsEmpty)
         {
@@ -50,7 +56,11 @@ internal sealed class ObjectFile : IDisposable
                 _stepBytes = Pace?.NextStep(_step.Length) ?? _step.Length;
             }
             int taken = Math.Min(bytes.Length, _stepBytes - _used);
-            bytes[..taken].CopyTo(_step.Span[_used..]);
+            if (_pieces.Count == PiecesMax)
+            {
+                CopyPieces();
+            }
+            _pieces.Add(bytes[..taken]);
             bytes = bytes[taken..];
             _used += taken;
             if (_used == _stepBytes)
@@ -84,17 +94,41 @@ internal sealed class ObjectFile : IDisposable
         if (Pace is { IsAwaited: false } && _used > 0 && (_hasRoom ??= TryMakeRoom?.Invoke() ?? false))
         {
             // Filling the pages needs no disk, so it does not wait for the turn.
-            _files.Write(_file, _step.Span[.._used], _written, _path);
+            WriteCached();
             pace?.WaitForTurn(_used);
             _files.WriteBack(_file, _written, _used, _path);
         }
         else
         {
+            CopyPieces();
             pace?.WaitForTurn(_used);
             WriteDirect();
         }
         _written += _used;
-        _used = 0;
+        (_used, _copied) = (0, 0);
+        _pieces.Clear();
+    }
+
+    // The page cache needs no aligned buffer, so large pieces go there without a copy of their own.
+    private void WriteCached()
+    {
+        if (_copied == 0)
+        {
+            RandomAccess.Write(_file, _pieces, _written);
+            return;
+        }
+        CopyPieces();
+        _files.Write(_file, _step.Span[.._used], _written, _path);
+    }
+
+    private void CopyPieces()
+    {
+        foreach (ReadOnlyMemory<byte> piece in _pieces)
+        {
+            piece.CopyTo(_step[_copied..]);
+            _copied += piece.Length;
+        }
+        _pieces.Clear();
     }
 
     private void WriteDirect()
