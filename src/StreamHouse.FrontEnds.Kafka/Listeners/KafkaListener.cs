@@ -188,6 +188,7 @@ internal sealed class KafkaListener : IAsyncDisposable
             socket.NoDelay = true;
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             (remote, local) = ((IPEndPoint)socket.RemoteEndPoint!, (IPEndPoint)socket.LocalEndPoint!);
+            LocalConnections.StopPacing(socket, remote.Address);
         }
         catch (SocketException)
         {

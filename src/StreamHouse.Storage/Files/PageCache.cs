@@ -2,6 +2,7 @@ using System.Numerics;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 using StreamHouse.Contracts.Buffers;
+using static StreamHouse.Storage.Files.CachedPages;
 
 namespace StreamHouse.Storage.Files;
 
@@ -27,10 +28,6 @@ internal sealed unsafe partial class PageCache
     private const int ResolveCached = 0x20;
     private const int RandomReads = 1;
     private const int DontNeed = 4;
-    private const int Readable = 1;
-    private const int Shared = 1;
-
-    private static readonly int PageBytes = Environment.SystemPageSize;
 
     private readonly long _pagesMax;
     private int _pages;
@@ -61,7 +58,7 @@ internal sealed unsafe partial class PageCache
     }
 
     /// <summary>Does the same for an open file. Returns false if a page stays, for example because a socket still refers to it.</summary>
-    public static bool TryEvict(SafeFileHandle file, long length) => posix_fadvise(file, 0, 0, DontNeed) == 0 && AreAll(file, 0, length, cached: false);
+    public static bool TryEvict(SafeFileHandle file, long length) => posix_fadvise(file, 0, 0, DontNeed) == 0 && AreNone(file, length);
 
     /// <summary>Returns null if a part of the range is not cached, or if too much is pinned already.</summary>
     public PinnedRange? TryPin(string path, long position, int length)
@@ -71,38 +68,13 @@ internal sealed unsafe partial class PageCache
             return null;
         }
         PipedRange range = new(this, file, position, length);
-        if (AreAll(file, position, length, cached: true) && range.TryFill())
+        if (AreAll(file, position, length) && range.TryFill())
         {
             return range;
         }
         range.Dispose();
         return null;
     }
-
-    private static bool AreAll(SafeFileHandle file, long position, long length, bool cached)
-    {
-        const int StepPages = 1024;
-        int skipped = (int)(position % PageBytes);
-        nint bytes = (nint)(skipped + length);
-
-        // The mapping is never touched, so a file that is cut causes no signal.
-        nint mapping = mmap(0, bytes, Readable, Shared, file, position - skipped);
-        if (mapping == -1)
-        {
-            return false;
-        }
-        Span<byte> states = stackalloc byte[StepPages];
-        bool areAll = true;
-        for (nint at = 0; at < bytes && areAll; at += (nint)StepPages * PageBytes)
-        {
-            nint step = nint.Min(bytes - at, (nint)StepPages * PageBytes);
-            areAll = mincore(mapping + at, step, states) == 0 && !states[..PagesOf(step)].ContainsAnyExcept(cached ? (byte)1 : (byte)0);
-        }
-        _ = munmap(mapping, bytes);
-        return areAll;
-    }
-
-    private static int PagesOf(long bytes) => (int)((bytes + PageBytes - 1) / PageBytes);
 
     // Fails instead of reading a folder from the disk.
     private static SafeFileHandle? TryOpen(string path)
@@ -128,15 +100,6 @@ internal sealed unsafe partial class PageCache
 
     [LibraryImport("libc")]
     private static partial int getrlimit(int resource, long* limits);
-
-    [LibraryImport("libc")]
-    private static partial nint mmap(nint address, nint bytes, int protection, int flags, SafeFileHandle file, long position);
-
-    [LibraryImport("libc")]
-    private static partial int mincore(nint address, nint bytes, Span<byte> states);
-
-    [LibraryImport("libc")]
-    private static partial int munmap(nint address, nint bytes);
 
     [LibraryImport("libc")]
     private static partial int posix_fadvise(SafeFileHandle file, long position, long bytes, int advice);

@@ -51,6 +51,26 @@ public sealed class PageCacheTests : IDisposable
         IsCached("a", 3 * MiB, 1).ShouldBeFalse();
     }
 
+    [Theory]
+    [InlineData(0, MiB, true)]
+    [InlineData(4095, 2, true)]
+    [InlineData(77, MiB - 77, true)]
+    [InlineData(77, 3 * MiB, false)]
+    [InlineData(2 * MiB, 1, false)]
+    public async Task Count_and_mapping_agree_on_a_file_with_a_hole_in_the_cache(int position, int length, bool isCached)
+    {
+        await PutAsync("a");
+        using PinnedRange start = _store.TryPin("a", 0, MiB).ShouldNotBeNull();
+        using PinnedRange end = _store.TryPin("a", 3 * MiB, 123).ShouldNotBeNull();
+        PageCache.Evict(PathOf("a"));
+        using SafeFileHandle file = File.OpenHandle(PathOf("a"));
+        bool canCount = CachedPages.AreAllCounted(file, 0, 1);
+
+        CachedPages.AreAllCounted(file, position, length).ShouldBe(isCached && canCount);
+        CachedPages.AreAllMapped(file, position, length, cached: true).ShouldBe(isCached);
+        CachedPages.AreAll(file, position, length).ShouldBe(isCached);
+    }
+
     [Fact]
     public async Task Pinned_bytes_outlive_their_file()
     {
@@ -122,6 +142,25 @@ public sealed class PageCacheTests : IDisposable
         {
             PageCache.Evict(PathOf("a"));
         }
+        (await File.ReadAllBytesAsync(PathOf("a"), Ct)).AsSpan().SequenceEqual(_content).ShouldBeTrue();
+    }
+
+    [Theory]
+    [InlineData(61, false)]
+    [InlineData(61, true)]
+    [InlineData(4096, false)]
+    [InlineData(4095, false)]
+    [InlineData(4095, true)]
+    [InlineData(MiB + 1, false)]
+    public async Task Pieces_of_any_size_keep_their_order(int pieceBytes, bool isAwaited)
+    {
+        _store.Turns.AreUploadsAwaited = () => isAwaited;
+        ReadOnlyMemory<byte>[] pieces = [.. _content.Chunk(pieceBytes).SelectMany(piece => (ReadOnlyMemory<byte>[])[piece, default])];
+
+        await _store.PutAsync("a", pieces, Ct);
+
+        IsCached("a", 0, _content.Length).ShouldBe(!isAwaited);
+        PageCache.Evict(PathOf("a"));
         (await File.ReadAllBytesAsync(PathOf("a"), Ct)).AsSpan().SequenceEqual(_content).ShouldBeTrue();
     }
 
