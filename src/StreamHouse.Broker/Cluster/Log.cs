@@ -6,7 +6,8 @@ internal static partial class Log
 {
     [LoggerMessage(
         Level = LogLevel.Error,
-        Message = "Another process has ended session {Incarnation}. Stopped leading all partitions; registering a new session")]
+        Message = "Other servers took this one for dead, and have ended its session {Incarnation}. A long pause or a network outage causes that. "
+            + "It has stopped leading its partitions, and joins again")]
     public static partial void SessionEnded(ILogger logger, Guid incarnation);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The session had expired, but no process had ended it. Renewed it with {Leases} partitions")]

@@ -7,7 +7,7 @@ internal static partial class Log
     [LoggerMessage(Level = LogLevel.Debug, Message = "Leading {Topic}/{Partition} from offset {Offset} in epoch {Epoch}")]
     public static partial void Taken(ILogger logger, string topic, int partition, long offset, long epoch);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Lost the lease of {Topic}/{Partition} to another process")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "This server has lost the lease of {Topic}/{Partition}, and no longer leads it")]
     public static partial void Lost(ILogger logger, string topic, int partition);
 
     [LoggerMessage(

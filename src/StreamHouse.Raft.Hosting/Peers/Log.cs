@@ -10,6 +10,12 @@ internal static partial class Log
     [LoggerMessage(LogLevel.Information, "Node {Peer} seems down.")]
     public static partial void PeerSuspected(this ILogger logger, string peer);
 
+    [LoggerMessage(LogLevel.Information, "The replicas on {Peer} are reachable.")]
+    public static partial void ReplicasAlive(this ILogger logger, string peer);
+
+    [LoggerMessage(LogLevel.Information, "The replicas on {Peer} do not respond.")]
+    public static partial void ReplicasSuspected(this ILogger logger, string peer);
+
     [LoggerMessage(LogLevel.Warning, "Node {Peer} refuses this node: {Reason}")]
     public static partial void Refused(this ILogger logger, string peer, string reason);
 

@@ -348,14 +348,11 @@ internal sealed class PeerNetwork(
     {
         _hasNews = true;
         groups.OnPeerChanged(peer);
-        string name = options.NameOf(peer);
-        if (IsAlive(peer))
-        {
-            logger.PeerAlive(name);
-        }
-        else
-        {
-            logger.PeerSuspected(name);
-        }
+
+        // A server runs a managed host beside that of its metadata, so their lines must differ.
+        Action<ILogger, string> tell = options.Managed is null
+            ? (IsAlive(peer) ? Log.PeerAlive : Log.PeerSuspected)
+            : (IsAlive(peer) ? Log.ReplicasAlive : Log.ReplicasSuspected);
+        tell(logger, options.NameOf(peer));
     }
 }

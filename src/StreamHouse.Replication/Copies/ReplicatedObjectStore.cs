@@ -58,7 +58,7 @@ internal sealed class ReplicatedObjectStore(CopyWriter writer, CopyReader reader
     public Task CheckAsync(CancellationToken ct)
     {
         (int ready, int needed) = (Placement.OrderForWriting("", book).Ready, book.Roster!.Shape.CopiesMin);
-        string problem = $"A write needs {needed} of an object's {book.Roster.Shape.Copies} copies, but only {ready} nodes are live and have room. "
+        string problem = $"Too few nodes are live and have room: a write needs {needed}, and finds {ready}. "
             + "See 'streamctl node list'.";
         return ready >= needed ? Task.CompletedTask : Task.FromException(book.News.Nodes.Any(n => n.IsFull)
             ? new ObjectStoreFullException(problem)

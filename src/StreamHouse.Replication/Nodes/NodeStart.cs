@@ -147,9 +147,9 @@ internal sealed class NodeStart(NodeParts node, Action<MetadataReplica> opened)
         int nodes = _book.News.Nodes.Count(n => n is { State: NodeState.Member, IsLive: true });
         return nodes >= Math.Max(shape.Voters, shape.CopiesMin) ? "All nodes run, and the leader chooses the voters."
             : shape.CopiesMin > shape.Voters
-            ? $"A new cluster with {shape.Copies} copies of each object needs {shape.CopiesMin} nodes, and {nodes} run. "
+            ? $"A new cluster with {shape.Copies} copies of each object needs {shape.CopiesMin} nodes, and has {nodes}. "
                 + "Start the others, or lower Objects:Copies on all."
-            : $"A new cluster needs {shape.Voters} nodes, and {nodes} run. Start the others, or lower Cluster:Voters on all.";
+            : $"A new cluster needs {shape.Voters} nodes, and has {nodes}. Start the others, or lower Cluster:Voters on all.";
     }
 
     private void WarnOfTooManyCopies(ClusterShape wanted)

@@ -46,7 +46,7 @@ public sealed class ClusterFeatureTests
         (status.Name, status.Kind, status.Mode).ShouldBe(("b", "cluster", "distributed"));
         string log = string.Join('\n', cluster.Site.LogOf("b").All);
         log.ShouldContain("This is node 'b'");
-        log.ShouldNotMatch(@"Node \d{4,} (is alive|seems down)");
+        log.ShouldNotMatch(@"(Node|replicas on) \d{4,} ");
     }
 
     [Theory]

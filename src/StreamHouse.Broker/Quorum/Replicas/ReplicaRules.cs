@@ -113,7 +113,7 @@ internal sealed class ReplicaRules(
 
     private string? ExplainRange(int factor) =>
         factor is < 1 or > PartitionReplicas.FactorMax ? $"A partition can have 1 to {PartitionReplicas.FactorMax} replicas, not {factor}."
-        : factor > FactorMax ? $"A partition cannot have {factor} replicas, because its history has only {FactorMax} copies. "
+        : factor > FactorMax ? $"A partition cannot have {factor} replicas, because its history has only {FactorMax} {(FactorMax == 1 ? "copy" : "copies")}. "
             + $"That needs {factor} nodes, with Objects:Copies={factor} on all."
         : null;
 
