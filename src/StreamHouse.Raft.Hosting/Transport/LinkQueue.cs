@@ -6,8 +6,9 @@ namespace StreamHouse.Raft.Hosting.Transport;
 /// <remarks>Only the next frame is encoded. Later items still refer to all their entries, so a slow peer costs little memory.</remarks>
 /// <param name="bytesMax">The queue drops items while this much waits. Raft sends them again.</param>
 /// <param name="send">Sends a frame. The memory begins with its length, in <see cref="LengthBytes"/>.</param>
+/// <param name="sendPieces">Sends a frame in pieces, so that large entries leave from their slabs.</param>
 /// <param name="abort">Ends the connection after a failed send.</param>
-internal sealed class LinkQueue(long bytesMax, Func<ReadOnlyMemory<byte>, ValueTask> send, Action abort)
+internal sealed class LinkQueue(long bytesMax, Func<ReadOnlyMemory<byte>, ValueTask> send, Func<List<ArraySegment<byte>>, Task> sendPieces, Action abort)
 {
     public const int LengthBytes = sizeof(int);
 
@@ -30,9 +31,6 @@ internal sealed class LinkQueue(long bytesMax, Func<ReadOnlyMemory<byte>, ValueT
     private long _laterBytes;
     private bool _isSending;
     private bool _isClosed;
-
-    /// <summary>Sends a frame in pieces, so that large entries leave from their slabs. Without it, the queue copies all entries.</summary>
-    public Func<List<ArraySegment<byte>>, Task>? SendPieces { get; init; }
 
     public bool TryAdd<T>(in T item)
         where T : struct, IOutgoing
@@ -84,7 +82,7 @@ internal sealed class LinkQueue(long bytesMax, Func<ReadOnlyMemory<byte>, ValueT
     }
 
     private void Encode<T>(in T item)
-        where T : IOutgoing => item.WriteTo(_next.Copied, SendPieces is null ? null : _next);
+        where T : IOutgoing => item.WriteTo(_next.Copied, _next);
 
     private async Task SendAllAsync()
     {
@@ -109,7 +107,7 @@ internal sealed class LinkQueue(long bytesMax, Func<ReadOnlyMemory<byte>, ValueT
         {
             return send(pieces[0]);
         }
-        return new(SendPieces!(pieces));
+        return new(sendPieces(pieces));
     }
 
     private bool TryTake(bool evenIfEmpty)

@@ -177,7 +177,7 @@ internal sealed class PeerLink : IPeerLink
             connection.Break();
             return;
         }
-        _queue = new(Access?.QueueBytesMax ?? PeerProtocol.QueueBytesMax, send, connection.Break) { SendPieces = sendPieces };
+        _queue = new(Access?.QueueBytesMax ?? PeerProtocol.QueueBytesMax, send, sendPieces, connection.Break);
         _events.OnAccepted(_greeting.To);
     }
 

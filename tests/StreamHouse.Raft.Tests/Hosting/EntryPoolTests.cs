@@ -50,7 +50,7 @@ public sealed class EntryPoolTests
     public async Task Append_for_a_slow_follower_keeps_its_entries_until_it_is_sent_or_dropped(bool closes)
     {
         int intact = 0;
-        LinkQueue queue = new(long.MaxValue, Receive, () => { });
+        LinkQueue queue = new(long.MaxValue, Receive, pieces => Receive(pieces.SelectMany(piece => piece).ToArray()).AsTask(), () => { });
         for (int i = 0; i < 6; i++)
         {
             Entry[] entries = [Entry.Create(1, 1, EntryKind.Command, Fill(_pool, Bytes))];

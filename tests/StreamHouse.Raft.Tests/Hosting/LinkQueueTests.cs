@@ -19,7 +19,7 @@ public sealed class LinkQueueTests
                 reader.ReadKind();
                 faults += ++last[reader.ReadNumber()] == reader.ReadMessage().Sequence ? 0 : 1;
             }
-        }, () => faults++);
+        }, _ => throw new NotSupportedException(), () => faults++);
 
         await Task.WhenAll(Enumerable.Range(0, last.Length).Select(group => Task.Run(() =>
         {
@@ -38,7 +38,7 @@ public sealed class LinkQueueTests
     public async Task Stuck_connection_takes_items_up_to_the_limit_and_a_failed_one_is_aborted()
     {
         (TaskCompletionSource sent, TaskCompletionSource aborted) = (new(), new());
-        LinkQueue queue = new(1_000_000, _ => new(sent.Task), aborted.SetResult);
+        LinkQueue queue = new(1_000_000, _ => new(sent.Task), _ => sent.Task, aborted.SetResult);
         queue.Flush(evenIfEmpty: true);
 
         Enumerable.Range(0, 20).Count(_ => queue.TryAdd(new OutgoingMessage(1, new() { Entries = Large }))).ShouldBe(10);

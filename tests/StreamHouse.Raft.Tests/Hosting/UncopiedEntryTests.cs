@@ -60,14 +60,11 @@ public sealed class UncopiedEntryTests : ITransportEvents, IAsyncLifetime
     {
         TaskCompletionSource sent = new();
         List<ArraySegment<byte>> pieces = [];
-        LinkQueue queue = new(long.MaxValue, _ => throw new NotSupportedException(), () => { })
+        LinkQueue queue = new(long.MaxValue, _ => throw new NotSupportedException(), frame =>
         {
-            SendPieces = frame =>
-            {
-                pieces.AddRange(frame);
-                return sent.Task;
-            },
-        };
+            pieces.AddRange(frame);
+            return sent.Task;
+        }, () => { });
         Message[] messages = [Append(SlabBytes), Append(SlabBytes), Append(SlabBytes)];
         byte[] expected = FrameOf(messages[0]);
         foreach (Message message in messages)
