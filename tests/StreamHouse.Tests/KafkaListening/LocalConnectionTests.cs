@@ -22,6 +22,36 @@ public sealed class LocalConnectionTests
         AlgorithmOf(accepted).ShouldBe("reno");
     }
 
+    // Only a system whose default is BBR can fail this. BBR turns pacing on during the handshake, and a later change of the algorithm leaves it on.
+    [Fact]
+    public async Task Long_response_to_a_local_client_is_not_held_back()
+    {
+        const int TcpInfo = 11, QuickAck = 12, UnackedAt = 24, UnsentAt = 144, WindowAt = 228;
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The options are those of Linux.");
+        await using ListenerRig rig = await ListenerRig.StartAsync();
+        using Socket client = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ReceiveBufferSize = 1 << 20 };
+        await client.ConnectAsync(rig.Endpoint, Ct);
+        await rig.WaitForConnectionsAsync(1);
+        using Socket accepted = FindAccepted(rig.Endpoint.Port, ((IPEndPoint)client.LocalEndPoint!).Port);
+
+        // Delayed acknowledgements lengthen the round trip, and with it the pauses of pacing.
+        for (int i = 0; i < 14; i++)
+        {
+            client.SetRawSocketOption((int)SocketOptionLevel.Tcp, QuickAck, new byte[sizeof(int)]);
+            accepted.Send(new byte[1]);
+            await client.ReceiveAsync(new byte[1], Ct);
+            await Task.Delay(60, Ct);
+        }
+        client.SetRawSocketOption((int)SocketOptionLevel.Tcp, QuickAck, BitConverter.GetBytes(1));
+        byte[] info = new byte[256];
+        accepted.Send(new byte[150_000]);
+        accepted.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, info);
+
+        (int unacked, int unsent, int window) =
+            (BitConverter.ToInt32(info, UnackedAt), BitConverter.ToInt32(info, UnsentAt), BitConverter.ToInt32(info, WindowAt));
+        (unacked == 0 && unsent > 0 && window > unsent).ShouldBeFalse($"{unsent} bytes wait, with nothing in flight and a window of {window} bytes.");
+    }
+
     [Theory]
     [InlineData("::1", true)]
     [InlineData("::ffff:127.0.0.2", true)]
