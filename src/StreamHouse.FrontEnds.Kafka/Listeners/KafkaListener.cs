@@ -135,6 +135,7 @@ internal sealed class KafkaListener : IAsyncDisposable
         {
             // .NET sets SO_REUSEADDR, so a restart need not wait for old connections to leave TIME_WAIT.
             socket.Bind(endpoint.Requested);
+            LocalConnections.StopPacing(socket, endpoint.Requested.Address);
             socket.Listen(Backlog);
             return socket;
         }
@@ -188,7 +189,6 @@ internal sealed class KafkaListener : IAsyncDisposable
             socket.NoDelay = true;
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             (remote, local) = ((IPEndPoint)socket.RemoteEndPoint!, (IPEndPoint)socket.LocalEndPoint!);
-            LocalConnections.StopPacing(socket, remote.Address);
         }
         catch (SocketException)
         {

@@ -4,8 +4,8 @@ using System.Net.Sockets;
 namespace StreamHouse.FrontEnds.Kafka.Listeners;
 
 /// <summary>
-/// Exempts connections within this machine from the system's congestion control. They share no link with others, and BBR would delay their long
-/// responses by pacing. All other connections keep the operator's choice.
+/// Exempts a listener on a loopback address from the system's congestion control. Its connections share no link with others, and BBR would delay
+/// their long responses by pacing. All other listeners keep the operator's choice.
 /// </summary>
 internal static class LocalConnections
 {
@@ -14,9 +14,10 @@ internal static class LocalConnections
     /// <summary>Every Linux has Reno, and allows it without a privilege. It never paces.</summary>
     private static ReadOnlySpan<byte> Unpaced => "reno"u8;
 
-    public static void StopPacing(Socket socket, IPAddress remote)
+    /// <summary>Call this before the socket listens. BBR turns pacing on in the handshake, and a later change of the algorithm leaves it on.</summary>
+    public static void StopPacing(Socket socket, IPAddress bound)
     {
-        if (!OperatingSystem.IsLinux() || !IPAddress.IsLoopback(remote.IsIPv4MappedToIPv6 ? remote.MapToIPv4() : remote))
+        if (!OperatingSystem.IsLinux() || !IPAddress.IsLoopback(bound))
         {
             return;
         }
@@ -26,7 +27,7 @@ internal static class LocalConnections
         }
         catch (SocketException)
         {
-            // A route or a sandbox can forbid the change. The connection then only stays slower.
+            // A sandbox can forbid the change. The connections then only stay slower.
         }
     }
 }

@@ -10,6 +10,8 @@ public sealed class LocalConnectionTests
 {
     private const int TcpCongestion = 13;
 
+    public LocalConnectionTests() => Assert.SkipUnless(OperatingSystem.IsLinux(), "The options are those of Linux.");
+
     [Fact]
     public async Task Listener_does_not_pace_a_client_on_its_own_machine()
     {
@@ -27,7 +29,6 @@ public sealed class LocalConnectionTests
     public async Task Long_response_to_a_local_client_is_not_held_back()
     {
         const int TcpInfo = 11, QuickAck = 12, UnackedAt = 24, UnsentAt = 144, WindowAt = 228;
-        Assert.SkipUnless(OperatingSystem.IsLinux(), "The options are those of Linux.");
         await using ListenerRig rig = await ListenerRig.StartAsync();
         using Socket client = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ReceiveBufferSize = 1 << 20 };
         await client.ConnectAsync(rig.Endpoint, Ct);
@@ -54,15 +55,16 @@ public sealed class LocalConnectionTests
 
     [Theory]
     [InlineData("::1", true)]
-    [InlineData("::ffff:127.0.0.2", true)]
+    [InlineData("127.0.0.2", true)]
+    [InlineData("0.0.0.0", false)]
     [InlineData("192.0.2.1", false)]
     [InlineData("2001:db8::1", false)]
-    public void Only_loopback_addresses_lose_the_choice_of_the_system(string remote, bool isLocal)
+    public void Only_loopback_addresses_lose_the_choice_of_the_system(string bound, bool isLocal)
     {
         using Socket unconnected = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         string usual = AlgorithmOf(unconnected);
 
-        LocalConnections.StopPacing(unconnected, IPAddress.Parse(remote));
+        LocalConnections.StopPacing(unconnected, IPAddress.Parse(bound));
 
         AlgorithmOf(unconnected).ShouldBe(isLocal ? "reno" : usual);
     }
