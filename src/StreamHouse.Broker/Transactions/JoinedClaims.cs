@@ -98,9 +98,24 @@ internal sealed class JoinedClaims(TimeProvider clock, Func<string, ProducerIden
             }
             if (_habits.Count >= HabitsMax)
             {
-                _habits.Clear();
+                ForgetUnused();
             }
-            _habits.Add(id, new());
+            if (_habits.Count < HabitsMax)
+            {
+                _habits.Add(id, new());
+            }
+        }
+    }
+
+    private void ForgetUnused()
+    {
+        foreach ((string id, ClaimHabit habit) in _habits)
+        {
+            if (!habit.IsUsed)
+            {
+                _habits.Remove(id);
+            }
+            habit.IsUsed = false;
         }
     }
 

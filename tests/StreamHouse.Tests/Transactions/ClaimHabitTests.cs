@@ -104,7 +104,7 @@ public sealed class ClaimHabitTests
     public async Task Many_other_ids_displace_a_habit()
     {
         await LearnAsync(4);
-        for (int id = 0; id < JoinedClaims.HabitsMax; id++)
+        for (int id = 0; id < 2 * JoinedClaims.HabitsMax; id++)
         {
             await _claims.AddAsync($"other-{id}", new(8, 0), Partition(0));
         }
