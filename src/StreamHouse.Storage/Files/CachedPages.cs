@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace StreamHouse.Storage.Files;
 
-/// <summary>Asks Linux which pages of a file are in its page cache. No call waits for a disk. Only for 64-bit processes.</summary>
+/// <summary>Asks Linux which pages of a file are in its page cache. Only for 64-bit processes.</summary>
 internal static unsafe partial class CachedPages
 {
     private const int CacheStatus = 451;

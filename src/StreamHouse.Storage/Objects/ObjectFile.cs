@@ -112,13 +112,25 @@ internal sealed class ObjectFile : IDisposable
     // The page cache needs no aligned buffer, so large pieces go there without a copy of their own.
     private void WriteCached()
     {
-        if (_copied == 0)
+        if (_copied > 0 || !TryWritePieces())
+        {
+            CopyPieces();
+            _files.Write(_file, _step.Span[.._used], _written, _path);
+        }
+    }
+
+    // .NET reports faults by several types. The usual write meets the fault again, and explains it.
+    private bool TryWritePieces()
+    {
+        try
         {
             RandomAccess.Write(_file, _pieces, _written);
-            return;
+            return true;
         }
-        CopyPieces();
-        _files.Write(_file, _step.Span[.._used], _written, _path);
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentOutOfRangeException)
+        {
+            return false;
+        }
     }
 
     private void CopyPieces()

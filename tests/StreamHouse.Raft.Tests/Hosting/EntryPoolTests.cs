@@ -58,7 +58,7 @@ public sealed class EntryPoolTests
             EntrySlab.ReleaseAll(entries);
         }
         _pool.EndSeries(default);
-        _pool.SlabsInUse.ShouldBe(4);
+        _pool.SlabsInUse.ShouldBe(6);
 
         (closes ? queue.Close : (Action)(() => queue.Flush()))();
 

@@ -64,9 +64,12 @@ public sealed class PageCacheTests : IDisposable
         using PinnedRange end = _store.TryPin("a", 3 * MiB, 123).ShouldNotBeNull();
         PageCache.Evict(PathOf("a"));
         using SafeFileHandle file = File.OpenHandle(PathOf("a"));
-        bool canCount = CachedPages.AreAllCounted(file, 0, 1);
+        bool mustCount = Environment.OSVersion.Version >= new Version(6, 5) && new DriveInfo(_folder).DriveFormat is "ext2" or "ext3" or "ext4" or "xfs";
 
-        CachedPages.AreAllCounted(file, position, length).ShouldBe(isCached && canCount);
+        if (mustCount || !isCached)
+        {
+            CachedPages.AreAllCounted(file, position, length).ShouldBe(isCached);
+        }
         CachedPages.AreAllMapped(file, position, length, cached: true).ShouldBe(isCached);
         CachedPages.AreAll(file, position, length).ShouldBe(isCached);
     }
