@@ -25,7 +25,7 @@ internal static partial class Log
         Level = LogLevel.Warning, Message = "{Reason} If that server is dead, its session expires within {Seconds} s. Waiting for this")]
     public static partial void AwaitsExpiry(ILogger logger, string reason, long seconds);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "{Process} is dead: it refuses connections. Ended its session, so that others take its partitions")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The port of {Process} is closed, so it is dead. Its session is ended, and others take over")]
     public static partial void PeerDead(ILogger logger, string process);
 
     [LoggerMessage(

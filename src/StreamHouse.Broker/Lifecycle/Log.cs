@@ -4,7 +4,7 @@ namespace StreamHouse.Broker.Lifecycle;
 
 internal static partial class Log
 {
-    [LoggerMessage(Level = LogLevel.Information, Message = "This server now prunes, collects and stores milestones for the fleet.")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "This server now does the housekeeping of the metadata and the objects for all servers.")]
     public static partial void MaintenanceTaken(ILogger logger);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Retention moved the log start of {Topic}/{Partition} from {From} to {To}.")]

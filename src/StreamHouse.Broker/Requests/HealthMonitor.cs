@@ -63,7 +63,7 @@ internal sealed class HealthMonitor(
         // All nodes miss the same objects. So they keep their clients, and serve the other records.
         if (nodes is { LostObjects: > 0 })
         {
-            report = Degrade(report, HealthCheck.Copies, $"{nodes.LostObjects} objects have no sound copy. See 'streamctl node list'.");
+            report = Degrade(report, HealthCheck.Copies, $"Objects without a sound copy: {nodes.LostObjects}. See 'streamctl node list'.");
         }
         else if (Damaged.Count is > 0 and int objects)
         {

@@ -143,5 +143,5 @@ internal static class TransactionCommands
     }
 
     private static string StartOf(TransactionInfo transaction) =>
-        transaction.StartedAt is { } at ? TimeText.Format(at.ToUnixTimeMilliseconds()) : "never";
+        transaction.StartedAt is { } at ? TimeText.Format(at.ToUnixTimeMilliseconds()) : "-";
 }

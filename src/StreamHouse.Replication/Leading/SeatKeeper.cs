@@ -48,7 +48,7 @@ internal sealed class SeatKeeper(RaftGroup group, ISqlExecutor sql, RosterBook b
         {
             Invariant.Check(plan.Voters.Except(voters).All(id => nodes[id].Entry.IsSeated), "A node is seated before it votes.");
             await ChangeAsync(plan.Voters, plan.Waiting);
-            string names = string.Join(", ", plan.Voters.Order().Select(id => roster.Find(id)?.Name));
+            string names = string.Join(", ", plan.Voters.Select(id => roster.Find(id)?.Name).Order(StringComparer.Ordinal));
             tasks.Logger.VotersChanged(names);
         }
         else

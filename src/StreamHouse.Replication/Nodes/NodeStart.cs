@@ -169,6 +169,10 @@ internal sealed class NodeStart(NodeParts node, Action<MetadataReplica> opened)
     {
         string[] silent = [.. (_book.Roster?.Nodes ?? []).Where(n => n is { IsSeated: true, State: not NodeState.Left } && !node.Finder.HasHeard(n.Id))
             .Select(n => $"'{n.Name}' at {_book.AddressOf(n)}")];
+        if (silent.Length == 0 && node.Finder.LostFor == TimeSpan.Zero)
+        {
+            return "The leader of the metadata has not answered yet.";
+        }
         return "The metadata has no leader, because it needs a majority of its voters."
             + (silent.Length == 0 ? "" : $" These do not answer: {string.Join(", ", silent)}. Start them with their folders. If they are lost, see --recover.");
     }

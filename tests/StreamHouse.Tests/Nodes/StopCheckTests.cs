@@ -96,6 +96,7 @@ public sealed class StopCheckTests
     public void Health_names_lost_objects_missing_copies_fragile_topics_and_a_wrong_clock()
     {
         Failing(Counted(), Whole).ShouldBeNull();
+        Failing(Counted() with { LostObjects = 1 }, Whole)!.Error!.ShouldStartWith("An object has no sound copy");
         Failing(Counted() with { LostObjects = 2 }, Whole)!.Error!.ShouldStartWith("2 objects have no sound copy");
         Failing(Counted() with { MissingCopies = 1 }, Whole)!.Error!.ShouldStartWith("A copy of an object is missing");
         Failing(Counted() with { MissingCopies = 2 }, Whole)!.Error!.ShouldStartWith("2 copies of objects are missing");

@@ -188,7 +188,7 @@ internal sealed class StopCheck(NodesReport? nodes, ClusterView view)
     };
 
     private NodeObstacle? CheckLost() => nodes!.LostObjects == 0 ? null : new(
-        NodeObstacle.Copies, $"{nodes.LostObjects} objects have no sound copy. Keep all folders until you have restored them, or trimmed their records.",
+        NodeObstacle.Copies, $"Objects without a sound copy: {nodes.LostObjects}. Keep all folders until you have restored them, or trimmed their records.",
         BlocksStop: false);
 
     private sealed record Held(TopicDescription Topic, int Number, PartitionReplicas Partition, ReplicaInfo Own)
