@@ -7,8 +7,10 @@ namespace StreamHouse.Broker.Uploads;
 
 /// <summary>The pieces of an upload. A store that knows this type can keep them beyond its PUT, and can ask replicas for their batches.</summary>
 internal sealed class TailContent(SegmentObject segment, IReadOnlyList<SealedSlice> slices)
-    : ReadOnlyCollection<ReadOnlyMemory<byte>>([.. segment.Content])
+    : ReadOnlyCollection<ReadOnlyMemory<byte>>([.. segment.Content]), ISlicedContent
 {
+    public bool HasPinnableSlice => segment.Slices.Any(static slice => slice.Length >= PinnedReader.BytesMin);
+
     /// <summary>Combines the CRC-32C of the object from those of its slices.</summary>
     public uint ComputeChecksum() => Crc32C.Append(
         segment.Slices.Aggregate(Crc32C.Compute(this[0].Span), static (crc, slice) => Crc32C.Combine(crc, slice.Crc, slice.Length)), this[^1].Span);

@@ -70,7 +70,7 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
 
     /// <inheritdoc/>
     public Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct) =>
-        PutAsync(key, content, progress, CachesWrites && _reader.Pages is not null && !SegmentKeys.IsMerged(key) ? _cached : null, ct);
+        PutAsync(key, content, progress, MayCache(key, content) ? _cached : null, ct);
 
     /// <inheritdoc/>
     public Task PutColdAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct) =>
@@ -140,6 +140,9 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
         _others.Dispose();
         _open.Dispose();
     }
+
+    private bool MayCache(string key, IReadOnlyList<ReadOnlyMemory<byte>> content) =>
+        CachesWrites && _reader.Pages is not null && !SegmentKeys.IsMerged(key) && content is not ISlicedContent { HasPinnableSlice: false };
 
     private Task<bool> PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CachedFiles? cached, CancellationToken ct)
     {

@@ -1,8 +1,10 @@
 using StreamHouse.Broker.Segments;
+using StreamHouse.Broker.Uploads;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Objects;
+using StreamHouse.Tests.Engine;
 
 namespace StreamHouse.Tests.Objects;
 
@@ -60,6 +62,32 @@ public sealed class CachedWriteTests : IDisposable
         await store.PutAsync(uploaded, [new byte[2 * MiB]], Ct);
 
         (IsCached(merged), IsCached(uploaded)).ShouldBe((false, true));
+    }
+
+    [Theory]
+    [InlineData(250_000, false)]
+    [InlineData(270_000, true)]
+    public async Task Upload_stays_cached_only_if_a_slice_can_be_pinned(int largestBytes, bool isCached)
+    {
+        using FolderObjectStore store = new(new FolderStoreOptions { Path = _folder }) { CachesWrites = true };
+        store.TryPin("earlier", 0, 1).ShouldBeNull();
+        BufferPool pool = new(16 * MiB);
+        SegmentBuilder builder = new(Guid.NewGuid(), Guid.NewGuid(), Guid.NewGuid(), DateTimeOffset.UnixEpoch);
+        for (int partition = 0; partition < 20; partition++)
+        {
+            byte[] batch = EngineRig.Batch([new string('x', partition == 7 ? largestBytes : 100_000)]);
+            SharedBuffer buffer = pool.Rent(batch.Length);
+            batch.CopyTo(buffer.Span);
+            builder.AddSlice(new SliceInput
+            {
+                Partition = new(new(Guid.NewGuid()), partition), TopicName = "t", Epoch = 0, BaseOffset = 0, EndOffset = 1, LogStartOffset = 0,
+                Batches = [new(buffer, 0, batch.Length)],
+            });
+        }
+
+        await store.PutAsync("a", new TailContent(builder.Build(), []), Ct);
+
+        IsCached("a").ShouldBe(isCached);
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
