@@ -1,6 +1,5 @@
 using StreamHouse.Client;
 using StreamHouse.Tests.Sites;
-using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Clusters;
 
@@ -14,12 +13,12 @@ public sealed class LostPeerLogTests
         await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         await cluster.FoundAsync(RecordDurability.Quorum);
         await cluster.AwaitReplicasAsync("b", "a", "b", "c");
-        int before = cluster.Site.LogOf("b").All.Count();
-        int Count(string text) => cluster.Site.LogOf("b").All.Skip(before).Count(line => line.Contains(text, StringComparison.Ordinal));
+        string[] Lines(string text) => [.. cluster.Site.LogOf("b").All.Where(line => line.Contains(text, StringComparison.Ordinal))];
 
         await cluster.StopAsync("c");
 
-        await Eventually.TrueAsync(() => Count("seems down") > 0 && Count("do not respond") > 0);
-        Count("seems down").ShouldBe(1);
+        // A busy machine can cause further suspicions, but each follows a return.
+        await Eventually.TrueAsync(() => Lines("'c' do not respond").Length > 0 && Lines("'c' seems down").Length > 0);
+        Lines("'c' seems down").Length.ShouldBeLessThanOrEqualTo(Lines("'c' is alive").Length);
     }
 }

@@ -28,7 +28,7 @@ public sealed class LocalConnectionTests
     [Fact]
     public async Task Long_response_to_a_local_client_is_not_held_back()
     {
-        const int TcpInfo = 11, QuickAck = 12, UnackedAt = 24, UnsentAt = 144, WindowAt = 228;
+        const int QuickAck = 12, UnackedAt = 24, UnsentAt = 144, WindowAt = 228;
         await using ListenerRig rig = await ListenerRig.StartAsync();
         using Socket client = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ReceiveBufferSize = 1 << 20 };
         await client.ConnectAsync(rig.Endpoint, Ct);
@@ -41,12 +41,11 @@ public sealed class LocalConnectionTests
             client.SetRawSocketOption((int)SocketOptionLevel.Tcp, QuickAck, new byte[sizeof(int)]);
             accepted.Send(new byte[1]);
             await client.ReceiveAsync(new byte[1], Ct);
-            await Task.Delay(60, Ct);
+            await Eventually.TrueAsync(() => BitConverter.ToInt32(InfoOf(accepted), UnackedAt) == 0);
         }
         client.SetRawSocketOption((int)SocketOptionLevel.Tcp, QuickAck, BitConverter.GetBytes(1));
-        byte[] info = new byte[256];
         accepted.Send(new byte[150_000]);
-        accepted.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, info);
+        byte[] info = InfoOf(accepted);
 
         (int unacked, int unsent, int window) =
             (BitConverter.ToInt32(info, UnackedAt), BitConverter.ToInt32(info, UnsentAt), BitConverter.ToInt32(info, WindowAt));
@@ -75,6 +74,14 @@ public sealed class LocalConnectionTests
         using Socket withoutTcp = new(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
 
         Should.NotThrow(() => LocalConnections.StopPacing(withoutTcp, IPAddress.Loopback));
+    }
+
+    private static byte[] InfoOf(Socket socket)
+    {
+        const int TcpInfo = 11;
+        byte[] info = new byte[256];
+        socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, info);
+        return info;
     }
 
     private static string AlgorithmOf(Socket socket)
