@@ -3,6 +3,7 @@ using StreamHouse.Broker.Producers;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Threading;
 using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Partitions;
@@ -62,6 +63,7 @@ internal sealed partial class PartitionWriter
 
     private async Task<ClaimVerdict> CheckAsync(TransactionClaim claim, long producerId, short epoch)
     {
+        Relay.Join();
         try
         {
             ITransactionCheck check = _services.Transactions;
@@ -81,6 +83,7 @@ internal sealed partial class PartitionWriter
 
     private async Task SequenceAfterAsync(Task verdict)
     {
+        Relay.Join();
         await verdict;
         SequenceWaiting();
     }

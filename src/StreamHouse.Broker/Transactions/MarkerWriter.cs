@@ -3,6 +3,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Transactions;
@@ -21,6 +22,9 @@ internal sealed class MarkerWriter(TransactionServices services, Func<TopicParti
 
     // A partition that moves needs a few attempts. So report a failure only when the attempt count is a multiple of this number.
     private const int AttemptsPerReport = 16;
+
+    // Beginning more markers would hold up a shared thread.
+    private const int RelayedMarkersMax = 16;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Job> _jobs = new(StringComparer.Ordinal);
@@ -117,6 +121,10 @@ internal sealed class MarkerWriter(TransactionServices services, Func<TopicParti
     private async Task<bool> WriteAllAsync(StoredTransaction row, Task unlocked)
     {
         await unlocked;
+        if (row.Partitions.Count > RelayedMarkersMax)
+        {
+            await SharedThread.LeaveAsync();
+        }
         TransactionMarker marker = new(row.Producer.Id, row.Producer.Epoch, row.IsCommitted, row.Number);
         HashSet<TopicPartition> missing = [.. row.Partitions];
         for (int attempt = 1; !_stop.IsCancellationRequested; attempt++)

@@ -6,6 +6,7 @@ using StreamHouse.Broker.Producers;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
 
@@ -126,6 +127,7 @@ internal sealed class TransactionCoordinator : ITransactionCoordinator, ITransac
     {
         TransactionalIds.ThrowIfInvalid(transactionalId);
         _shards.ThrowUnlessServed(transactionalId);
+        Relay.Join();
         return await _gates.RunAsync(transactionalId, () => _requests.EndAsync(transactionalId, producer, commits, bumpsEpoch, ct));
     }
 

@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace StreamHouse.Contracts.Threading;
 
 /// <summary>
-/// The threads for which all topics wait: event loops, and the threads of the node log, the object folder and Raft. Long work leaves them first.
-/// A simulation has no such thread, so <see cref="LeaveAsync"/> has no effect there.
+/// The threads for which all topics wait: event loops, and the threads of the node log, the object folder, Raft and a <see cref="Relay"/>.
+/// Long work leaves them first. A simulation has no such thread, so <see cref="LeaveAsync"/> has no effect there.
 /// </summary>
 public static class SharedThread
 {
@@ -12,7 +12,7 @@ public static class SharedThread
     private static bool _isLoop;
 
     /// <summary>Whether the current thread is one of them.</summary>
-    public static bool IsCurrent => _isLoop || SyncingThread.IsCurrent;
+    public static bool IsCurrent => _isLoop || SyncingThread.IsCurrent || Relay.IsCurrent;
 
     /// <summary>Sets whether the current thread runs an event loop.</summary>
     public static void MarkLoop(bool isLoop) => _isLoop = isLoop;

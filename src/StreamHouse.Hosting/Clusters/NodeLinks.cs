@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using StreamHouse.Hosting.Calling;
 using StreamHouse.Hosting.Settings;
 using StreamHouse.Raft.Hosting.Transport;
 using StreamHouse.Replication;
@@ -11,7 +12,10 @@ using StreamHouse.Services.Tls;
 
 namespace StreamHouse.Hosting.Clusters;
 
-/// <summary>Calls the peer ports of other nodes over HTTP/2. Objects and files have their own connections, so that they delay no commit.</summary>
+/// <summary>
+/// Calls the peer ports of other nodes: over HTTP/2, or over a call stream for a small write of the metadata. Objects and files have their own
+/// connections, so that they delay no commit.
+/// </summary>
 internal sealed class NodeLinks : INodeLinks, IDisposable
 {
     private readonly ClusterSecret _secret;
@@ -21,12 +25,22 @@ internal sealed class NodeLinks : INodeLinks, IDisposable
 
     /// <param name="secret">Goes with every call.</param>
     /// <param name="tls">Null for clear text.</param>
-    public NodeLinks(ClusterSecret secret, ListenerTls? tls) => (_secret, _tls, _control, _bulk) = (secret, tls, Connect(), Connect());
+    public NodeLinks(ClusterSecret secret, ListenerTls? tls)
+    {
+        (_secret, _tls, _control, _bulk) = (secret, tls, Connect(), Connect());
+        Streams = tls is null ? new(secret.Value, new()) : null;
+    }
+
+    /// <summary>Null with TLS, because call streams are clear text.</summary>
+    public CallStreams? Streams { get; }
 
     /// <summary>The same proofs for the streams of Raft.</summary>
     public PeerAccess Access => new(ClusterSecret.Header, _secret.Value) { Encrypt = _tls is null ? null : EncryptAsync };
 
-    public async Task<PooledBytes> CallAsync(string address, string call, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct)
+    public Task<PooledBytes> CallAsync(string address, string call, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct) =>
+        (call == CallNames.Write ? Streams?.TryCall(address, CallKind.Write, [.. request], ct) : null) ?? PostAsync(address, call, request, ct);
+
+    private async Task<PooledBytes> PostAsync(string address, string call, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct)
     {
         Pieces content = new(request);
         using HttpRequestMessage message = new(HttpMethod.Post, $"http://{address}{NodePort.CallsPath}/{call}")
@@ -74,6 +88,7 @@ internal sealed class NodeLinks : INodeLinks, IDisposable
     {
         _control.Dispose();
         _bulk.Dispose();
+        Streams?.Dispose();
     }
 
     private static async Task<PooledBytes> ReadAsync(string address, HttpResponseMessage response, CancellationToken ct)

@@ -5,10 +5,12 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using StreamHouse.Contracts.Threading;
+using StreamHouse.Hosting.Calling;
 using StreamHouse.Raft.Hosting;
 using StreamHouse.Raft.Hosting.Loops;
 using StreamHouse.Raft.Hosting.Ports;
 using StreamHouse.Raft.Hosting.Transport;
+using StreamHouse.Replication.Calls;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Replication.Recordings;
 using StreamHouse.Services.Listening;
@@ -45,15 +47,19 @@ internal sealed partial class NodePort : IAsyncDisposable
     private readonly ILogger _log;
     private readonly LogThrottle _strangers = new(TimeProvider.System);
     private readonly WebListener _listener;
+    private readonly IncomingCalls _calls;
     private readonly ConcurrentDictionary<string, ITransportEvents> _hosts = [];
     private long _requestBytes;
 
     public NodePort(WebEndpoint endpoint, ClusterSecret secret, ILoggerFactory logs)
     {
-        (_secret, _log) = (secret, logs.CreateLogger("StreamHouse.Server"));
+        (_secret, _log, _calls) = (secret, logs.CreateLogger("StreamHouse.Server"), new(Answer, new()));
         if (endpoint.Tls is null)
         {
-            PlainStreams streams = new(host => _hosts.GetValueOrDefault(RaftServices.ElementAtOrDefault(host) ?? ""), secret.Value, FrameBytesMax);
+            PlainStreams streams = new(host => _hosts.GetValueOrDefault(RaftServices.ElementAtOrDefault(host) ?? ""), secret.Value, FrameBytesMax)
+            {
+                TakeCalls = _calls.TryTake,
+            };
             endpoint = endpoint with { Connections = new PlainPort(streams, LogStranger) };
         }
         _listener = new(endpoint, logs, Register, Map);
@@ -61,6 +67,9 @@ internal sealed partial class NodePort : IAsyncDisposable
 
     /// <summary>Answers the calls. Null while no node runs.</summary>
     public INodeService? Service { get; set; }
+
+    /// <summary>Answers the calls that streams bring for the engine. Null while none runs.</summary>
+    public CallHandler? Engine { get; set; }
 
     /// <inheritdoc cref="WebListener.StartAsync"/>
     public Task<IPEndPoint> StartAsync(CancellationToken ct) => _listener.StartAsync(ct);
@@ -71,6 +80,7 @@ internal sealed partial class NodePort : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        _calls.Dispose();
         _listener.DropConnections(forGood: true);
         await _listener.StopAsync(new CancellationToken(canceled: true));
         await _listener.DisposeAsync();
@@ -144,6 +154,9 @@ internal sealed partial class NodePort : IAsyncDisposable
         context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
         return Task.CompletedTask;
     }
+
+    private Task<PooledBytes>? Answer(CallKind kind, ReadOnlyMemory<byte> request, CancellationToken ct) =>
+        kind == CallKind.Write ? Service?.AnswerAsync(CallNames.Write, request, ct) : Engine?.Invoke(kind, request, ct);
 
     private async Task AnswerAsync(HttpContext context, string call)
     {

@@ -3,6 +3,7 @@ using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Hosting.Engines;
+using StreamHouse.Hosting.Peers;
 using StreamHouse.Hosting.Settings;
 using StreamHouse.Hosting.Stores;
 using StreamHouse.Raft.Hosting.Logs;
@@ -33,11 +34,19 @@ internal sealed class QuorumHosting(Surroundings host, DataFolder? folder, Liste
         NodeLinks links = undo.Keep(new NodeLinks(secret, tls));
         Port = folder is null ? null : cluster?.Port ?? await BoundPeerPort.OpenAsync(host, secret, tls, undo, ct);
         RaftReplicaHost? replicas = folder is null ? null : CreateReplicas(folder, Port!, links, undo);
+        LocalBroker? started = null;
+        QuorumPorts ports = new(replicas, Parking: null, broker =>
+        {
+            started = broker;
+            ServeTransactions(broker, undo);
+        })
+        {
+            Transactions = links.Streams is { } streams ? new(streams, server => FindPeerPort(started?.Cluster.View, server)) : null,
+        };
         if (bucket is null)
         {
-            return new(replicas, Parking: null, OnStarted: static _ => { });
+            return ports;
         }
-        LocalBroker? started = null;
         IObjectStore disks = host.Node?.Objects ?? new FleetDisks(links, () => ListHolders(started?.Cluster.View), TimeProvider.System)
         {
             FindFactor = () => (started?.Cluster.View as ClusterView)?.Leases.Max(row => row.Replicas?.Wanted.Count) ?? 0,
@@ -47,17 +56,19 @@ internal sealed class QuorumHosting(Surroundings host, DataFolder? folder, Liste
         {
             await UnparkBeforeRepairAsync(files, bucket, ct);
         }
-        return new(replicas, new ParkingObjectStore(bucket, disks), broker =>
+        return ports with
         {
-            started = broker;
-            if (files is not null)
+            Parking = new ParkingObjectStore(bucket, disks),
+            OnStarted = broker =>
             {
-                NodeTasks tasks = new(TimeProvider.System, host.Logs.CreateLogger<Unparking>(), broker.Latch.Fail);
-                undo.Add(() => new(tasks.StopAsync()));
-                new Unparking(broker.Server.Status.ClusterId, files, disks, bucket, new SystemRandomSource(), tasks).Start();
-            }
-        })
-        {
+                ports.OnStarted(broker);
+                if (files is not null)
+                {
+                    NodeTasks tasks = new(TimeProvider.System, host.Logs.CreateLogger<Unparking>(), broker.Latch.Fail);
+                    undo.Add(() => new(tasks.StopAsync()));
+                    new Unparking(broker.Server.Status.ClusterId, files, disks, bucket, new SystemRandomSource(), tasks).Start();
+                }
+            },
             HasParkedObjects = files is null || host.Node is not null ? null
                 : async () => started is { } broker
                     && await files.ListAsync($"{broker.Server.Status.ClusterId:D}/", null, 1, CancellationToken.None) is [_],
@@ -66,6 +77,22 @@ internal sealed class QuorumHosting(Surroundings host, DataFolder? folder, Liste
 
     private static IEnumerable<(ReplicaHolder, bool)> ListHolders(IClusterView? view) =>
         view?.Holders.Where(h => h.State != HolderState.Lost).Select(h => (h, view.Nodes.Any(n => n.AgentId == h.AgentId))) ?? [];
+
+    private static string? FindPeerPort(IClusterView? view, ClusterNode server) =>
+        view?.Holders.FirstOrDefault(holder => holder.Id == server.Session.Holder)?.Address;
+
+    private void ServeTransactions(LocalBroker broker, Undo undo)
+    {
+        if (Port?.Port is { } port)
+        {
+            port.Engine = (kind, request, ct) => TransactionCalls.Answer(broker.Peer, kind, request, ct);
+            undo.Add(() =>
+            {
+                port.Engine = null;
+                return ValueTask.CompletedTask;
+            });
+        }
+    }
 
     // The repair of a fleet's old metadata searches only the bucket. The cluster id is not known yet, so the bucket's marker must confirm it.
     private async Task UnparkBeforeRepairAsync(IObjectStore files, IBucket bucket, CancellationToken ct)

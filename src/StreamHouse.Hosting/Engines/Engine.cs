@@ -150,6 +150,7 @@ internal sealed class Engine : IAsyncDisposable
         undo.Add(peers.DisposeAsync);
         EngineTracer? tracer = Spans.Source.HasListeners() ? new(Spans.Source, settings.Get<TelemetryOptions>(), clock) : null;
         QuorumPorts? quorum = host.OpenQuorum is { } open ? await open(peers.Secret, stores.Objects as IBucket, undo, ct) : null;
+        peers.Transactions = quorum?.Transactions;
         BrokerPorts ports = new(
             stores.Metadata, stores.Objects, stores.LogDevice, clock == TimeProvider.System ? LoopClock.Instance : clock, new SystemRandomSource(),
             metrics, logs)

@@ -1,6 +1,7 @@
 using StreamHouse.Broker;
 using StreamHouse.Broker.Quorum.Replicas;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Hosting.Peers;
 
 namespace StreamHouse.Hosting.Engines;
 
@@ -12,4 +13,7 @@ internal sealed record QuorumPorts(IReplicaHost? Replicas, IObjectStore? Parking
 {
     /// <summary>See <see cref="BrokerPorts.HasParkedObjects"/>.</summary>
     public Func<Task<bool>>? HasParkedObjects { get; init; }
+
+    /// <summary>Null if claims and markers can only take gRPC.</summary>
+    public TransactionCalls? Transactions { get; init; }
 }

@@ -50,6 +50,9 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
     /// <summary>How long a new connection may take.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
+    /// <summary>A cheaper way for claims and markers. Null if there is none.</summary>
+    public TransactionCalls? Transactions { get; set; }
+
     /// <summary>The number of open streams of appends, to all servers.</summary>
     public int OpenStreams => _peers.Sum(static p => p.Value.OpenStreams);
 
@@ -150,11 +153,19 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
         return [.. response.Producers.Select(PeerMessages.Of)];
     }
 
-    public Task WriteMarkerAsync(ClusterNode leader, TopicPartition partition, TransactionMarker marker, CancellationToken ct) =>
-        AskAsync(leader, c => c.WriteMarkerAsync(PeerMessages.Of(partition, marker), OptionsOf(ct)));
+    public Task WriteMarkerAsync(ClusterNode leader, TopicPartition partition, TransactionMarker marker, CancellationToken ct)
+    {
+        WriteMarkerRequest request = PeerMessages.Of(partition, marker);
+        return Transactions?.TryWriteMarker(leader, request, AnswerTimeout, ct) ?? AskAsync(leader, c => c.WriteMarkerAsync(request, OptionsOf(ct)));
+    }
 
-    public async Task<int> ClaimAsync(ClusterNode coordinator, PartitionClaim claim, CancellationToken ct) => (await AskAsync(
-        coordinator, c => c.ClaimAsync(PeerMessages.Of(claim), deadline: DateTime.UtcNow + ClaimTimeout, cancellationToken: ct))).Number;
+    public async Task<int> ClaimAsync(ClusterNode coordinator, PartitionClaim claim, CancellationToken ct)
+    {
+        ClaimRequest request = PeerMessages.Of(claim);
+        ClaimResponse response = await (Transactions?.TryClaim(coordinator, request, ClaimTimeout, ct)
+            ?? AskAsync(coordinator, c => c.ClaimAsync(request, deadline: DateTime.UtcNow + ClaimTimeout, cancellationToken: ct)));
+        return response.Number;
+    }
 
     public async Task<long> DeleteRecordsAsync(ClusterNode leader, TopicPartition partition, long offset, CancellationToken ct) => (await AskAsync(
         leader, c => c.DeleteRecordsAsync(

@@ -21,6 +21,9 @@ internal sealed class PlainStreams(Func<byte, ITransportEvents?> findHost, strin
     /// <summary>The answer to a hello for a host that does not run.</summary>
     public const byte NoHost = 2;
 
+    /// <summary>The host number of a stream that carries calls instead of Raft's frames.</summary>
+    private const byte CallsHost = byte.MaxValue;
+
     public static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(2);
 
     private const int ClusterAt = 14;
@@ -34,6 +37,11 @@ internal sealed class PlainStreams(Func<byte, ITransportEvents?> findHost, strin
 
     /// <summary>The magic number and the version.</summary>
     public static ReadOnlySpan<byte> Magic => "SHRP\u0001"u8;
+
+    /// <summary>Takes over a stream of calls, and answers its hello. Returns false to refuse it.</summary>
+    public Func<Socket, bool>? TakeCalls { get; init; }
+
+    public static byte[] EncodeHelloOfCalls(string secret) => EncodeHello(CallsHost, new("", default, default, default), Lane.Control, secret);
 
     public static byte[] EncodeHello(byte host, Greeting greeting, Lane lane, string secret)
     {
@@ -58,6 +66,10 @@ internal sealed class PlainStreams(Func<byte, ITransportEvents?> findHost, strin
     /// <param name="socket">It must not have been used asynchronously, or each read would pass through the runtime's event thread.</param>
     public async Task<bool> TryTakeAsync(Socket socket, byte[] hello)
     {
+        if (hello[HostAt] == CallsHost && TakeCalls is not null)
+        {
+            return TakeCalls(socket);
+        }
         Greeting greeting = new(
             Encoding.ASCII.GetString(hello.AsSpan(ClusterAt..DiskAt).TrimEnd((byte)0)), new NodeId(ReadInt32LittleEndian(hello.AsSpan(6))),
             new NodeId(ReadInt32LittleEndian(hello.AsSpan(10))), new Guid(hello.AsSpan(DiskAt..HostAt)));

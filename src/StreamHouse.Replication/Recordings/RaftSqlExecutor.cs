@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Async;
 using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts.Threading;
 using StreamHouse.Raft.Hosting.Groups;
 using StreamHouse.Storage.Metadata;
 
@@ -70,6 +71,7 @@ internal sealed class RaftSqlExecutor : ISqlExecutor
 
     private async Task RunAsync(CancellationToken ct)
     {
+        Relay.Join();
         await using CancellationTokenRegistration stop = ct.Register(_wake.Set);
         try
         {
@@ -125,6 +127,7 @@ internal sealed class RaftSqlExecutor : ISqlExecutor
     /// <summary>Returns false if the leadership is over.</summary>
     private async Task<bool> TryWriteBatchAsync(CancellationToken ct)
     {
+        await SharedThread.LeaveAsync();
         List<(SqlWork Work, Exception? Refusal)> batch = [];
         Recording? recording;
         try
@@ -137,6 +140,8 @@ internal sealed class RaftSqlExecutor : ISqlExecutor
             (batch.Count > 0 ? batch.ConvertAll(b => b.Work) : TakeNext() is { } first ? [first] : []).ForEach(work => work.Fail(e));
             return true;
         }
+
+        Relay.Join();
 
         // A recording without statements is proposed too. Its results are true only if no other leader has changed the tables.
         Invariant.Check(recording is not null || batch.Count == 0, "No write runs on tables that another leader has changed.");

@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Threading;
 using StreamHouse.Replication.Calls;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Replication.Rosters;
@@ -53,6 +54,7 @@ internal sealed class WriteLane
 
     private async Task RunAsync(CancellationToken ct)
     {
+        Relay.Join();
         await using CancellationTokenRegistration stop = ct.Register(_wake.Set);
         while (true)
         {
