@@ -1,12 +1,14 @@
+using System.Runtime.CompilerServices;
+
 namespace StreamHouse.Contracts.Threading;
 
 /// <summary>
 /// Runs a chain of short continuations on one thread. The pool would wake further threads for each of them, which costs more than their work.
-/// A chain begins on the pool, or on a thread that calls <see cref="Run"/>. So a thread of Raft or of a log never runs one. See ADR 55.
+/// A chain begins with <see cref="RunElsewhere"/> or <see cref="Run"/>. So a thread of Raft or of a log never runs one. See ADR 55.
 /// </summary>
 internal static class Relay
 {
-    /// <summary>A thread takes this many continuations in one run. Further ones begin their own chains on the pool.</summary>
+    /// <summary>A thread takes this many continuations in one run. Further ones begin their own chains.</summary>
     public const int StepsMax = 64;
 
     private static readonly Chain Context = new();
@@ -16,6 +18,10 @@ internal static class Relay
 
     [ThreadStatic]
     private static int _steps;
+
+    /// <summary>Gives a new chain its thread. The engine owns no threads, so a host may offer cheaper ones than the pool's.</summary>
+    public static Action<Action> RunElsewhere { get; set; } =
+        static chain => ThreadPool.UnsafeQueueUserWorkItem(static queued => queued(), chain, preferLocal: false);
 
     /// <summary>Whether other continuations may wait for this thread. Long work must leave it.</summary>
     public static bool IsCurrent => _steps > 0 || SynchronizationContext.Current == Context;
@@ -31,6 +37,9 @@ internal static class Relay
             SynchronizationContext.SetSynchronizationContext(Context);
         }
     }
+
+    /// <summary>Makes the rest of a joined method the first step of a new chain. No continuation waits for that step, so it may be long.</summary>
+    public static NewChain BeginAnewAsync() => default;
 
     /// <summary>Runs a step, and then the continuations that it has caused. The caller must hold no lock.</summary>
     public static void Run(SendOrPostCallback step, object? state)
@@ -53,6 +62,24 @@ internal static class Relay
         }
     }
 
+    private static void Begin(SendOrPostCallback step, object? state) => RunElsewhere(() => Run(step, state));
+
+    /// <summary>The awaiter of <see cref="BeginAnewAsync"/>.</summary>
+    internal readonly struct NewChain : ICriticalNotifyCompletion
+    {
+        public bool IsCompleted => SynchronizationContext.Current != Context;
+
+        public NewChain GetAwaiter() => this;
+
+        public void OnCompleted(Action continuation) => UnsafeOnCompleted(continuation);
+
+        public void UnsafeOnCompleted(Action continuation) => Begin(static rest => ((Action)rest!)(), continuation);
+
+        public void GetResult()
+        {
+        }
+    }
+
     private sealed class Chain : SynchronizationContext
     {
         public override SynchronizationContext CreateCopy() => this;
@@ -66,7 +93,7 @@ internal static class Relay
             }
             else
             {
-                ThreadPool.UnsafeQueueUserWorkItem(static posted => Run(posted.d, posted.state), (d, state), preferLocal: false);
+                Begin(d, state);
             }
         }
     }

@@ -8,6 +8,7 @@ using StreamHouse.Broker.Recovery.Checkpoints;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts.Threading;
 using StreamHouse.FrontEnds.Http;
 using StreamHouse.FrontEnds.Kafka.Polling;
 using StreamHouse.Hosting.Peers;
@@ -31,6 +32,7 @@ using StreamHouse.Storage.Checkpoints;
 using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Metadata.Postgres;
 using StreamHouse.Storage.Objects;
+using StreamHouse.Storage.Threads;
 
 namespace StreamHouse.Hosting.Engines;
 
@@ -73,6 +75,7 @@ internal sealed class Engine : IAsyncDisposable
     /// <exception cref="StartupException">A store cannot be used. The stores opened before it are closed again.</exception>
     public static async Task<Engine> StartAsync(DataFolder? folder, Surroundings host, PeerTls? tls, CancellationToken ct)
     {
+        Relay.RunElsewhere = SpareThreads.Run;
         Undo undo = new();
         try
         {

@@ -107,8 +107,8 @@ internal sealed class Worker
         lock (_lock)
         {
             _changedPeers.Add(peer);
-            Signal();
         }
+        Signal();
     }
 
     /// <summary>Missed ticks do not accumulate, so a late worker reads its messages before its groups can time out.</summary>
@@ -117,8 +117,8 @@ internal sealed class Worker
         lock (_lock)
         {
             _isTickDue = true;
-            Signal();
         }
+        Signal();
     }
 
     /// <summary>Fails all open requests, and waits for the end of the thread.</summary>
@@ -140,16 +140,16 @@ internal sealed class Worker
             _inboxBytes += bytes > 0 ? bytes + WorkOverheadBytes : 0;
             EntrySlab.RetainAll(work.Message.Entries.Span);
             _inbox.Add(work);
-            Signal();
-            return true;
         }
+        Signal();
+        return true;
     }
 
+    // Call it after releasing the lock. The woken thread often takes this one's core at once, and needs the lock first.
     private void Signal()
     {
-        if (_isWaiting)
+        if (Interlocked.Exchange(ref _isWaiting, false))
         {
-            _isWaiting = false;
             _loop.Wake();
         }
     }
@@ -225,9 +225,9 @@ internal sealed class Worker
     {
         lock (_lock)
         {
-            _isWaiting = _isStopped || (_inbox.Count == 0 && _changedPeers.Count == 0 && !_isTickDue);
-            if (_isWaiting)
+            if (_isStopped || (_inbox.Count == 0 && _changedPeers.Count == 0 && !_isTickDue))
             {
+                _isWaiting = true;
                 (changedPeers, isTickDue) = ([], false);
                 return false;
             }

@@ -10,16 +10,21 @@ internal sealed class LogFile : IDisposable
 {
     public const string UnfinishedName = "next.tmp";
 
-    private static readonly byte[] Padding = new byte[FrameHeader.AlignmentBytes];
+    /// <summary>A small frame fills this much of a new file ahead with zeros. The syncs of the next frames then change no extent.</summary>
+    public const int PreparedBytes = 64 << 10;
+
+    private static readonly byte[] Zeros = new byte[PreparedBytes];
 
     private readonly SafeFileHandle _handle;
     private readonly string _path;
     private readonly long _salt;
     private readonly byte[] _header = new byte[FrameHeader.Bytes];
     private readonly List<ReadOnlyMemory<byte>> _parts = [];
+    private readonly long _reservedBytes;
+    private int _writtenEnd;
 
     private LogFile(SafeFileHandle handle, string path, long salt, int position) =>
-        (_handle, _path, _salt, Position) = (handle, path, salt, position);
+        (_handle, _path, _salt, Position, _reservedBytes) = (handle, path, salt, position, RandomAccess.GetLength(handle));
 
     /// <summary>The position of the next frame.</summary>
     public int Position { get; private set; }
@@ -46,7 +51,9 @@ internal sealed class LogFile : IDisposable
         }
         File.Move(unfinished, PathOf(folder, number));
         Disk.SyncFolder(folder);
-        return Open(PathOf(folder, number), salt, FrameHeader.AlignmentBytes);
+        LogFile opened = Open(PathOf(folder, number), salt, FrameHeader.AlignmentBytes);
+        opened._writtenEnd = spare is null ? 0 : int.MaxValue;
+        return opened;
     }
 
     public static LogFile Open(string path, long salt, int position) =>
@@ -57,6 +64,7 @@ internal sealed class LogFile : IDisposable
     public void Append(uint checksum, params ReadOnlySpan<ReadOnlyMemory<byte>> records)
     {
         int next = Write(FrameKind.Records, checksum, records);
+        PrepareFrom(next);
         Sync();
         Position = next;
         MarkEnd();
@@ -76,6 +84,16 @@ internal sealed class LogFile : IDisposable
 
     public void Dispose() => _handle.Dispose();
 
+    // Large frames would use up the zeros at once, and each byte would be written twice.
+    private void PrepareFrom(int next)
+    {
+        if (next >= _writtenEnd && next - Position <= PreparedBytes / 4 && next + PreparedBytes <= _reservedBytes)
+        {
+            RandomAccess.Write(_handle, Zeros, next);
+            _writtenEnd = next + PreparedBytes;
+        }
+    }
+
     private int Write(FrameKind kind, uint checksum = 0, params ReadOnlySpan<ReadOnlyMemory<byte>> body)
     {
         int bytes = 0;
@@ -89,7 +107,7 @@ internal sealed class LogFile : IDisposable
         _parts.AddRange(body);
 
         // Before it changes a part of a block that is not in its cache, the system reads that block from the disk.
-        _parts.Add(Padding.AsMemory(0, header.NextPosition - Position - FrameHeader.Bytes - bytes));
+        _parts.Add(Zeros.AsMemory(0, header.NextPosition - Position - FrameHeader.Bytes - bytes));
         RandomAccess.Write(_handle, _parts, Position);
         _parts.Clear();
         return header.NextPosition;

@@ -127,7 +127,7 @@ internal sealed class RaftSqlExecutor : ISqlExecutor
     /// <summary>Returns false if the leadership is over.</summary>
     private async Task<bool> TryWriteBatchAsync(CancellationToken ct)
     {
-        await SharedThread.LeaveAsync();
+        await Relay.BeginAnewAsync();
         List<(SqlWork Work, Exception? Refusal)> batch = [];
         Recording? recording;
         try
@@ -141,7 +141,6 @@ internal sealed class RaftSqlExecutor : ISqlExecutor
             return true;
         }
 
-        Relay.Join();
 
         // A recording without statements is proposed too. Its results are true only if no other leader has changed the tables.
         Invariant.Check(recording is not null || batch.Count == 0, "No write runs on tables that another leader has changed.");
