@@ -1,4 +1,5 @@
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Threading;
 using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Partitions;
@@ -83,7 +84,7 @@ internal sealed class AppendQueue(PartitionWriter partition, TailMemory memory, 
         }
         else
         {
-            _ = ForwardAsync(answer, removed.Answer);
+            Forward(answer, removed.Answer);
         }
     }
 
@@ -153,6 +154,19 @@ internal sealed class AppendQueue(PartitionWriter partition, TailMemory memory, 
         memory.EndWait(removed.Request.Batch.Length);
         removed.Request.Batch.Owner.Release();
         return removed;
+    }
+
+    // After a claim, the thread that has synced the batch sends its acknowledgement, as for any other batch.
+    private static void Forward(Task<AppendResult> from, TaskCompletionSource<AppendResult> target)
+    {
+        if (Relay.IsCurrent)
+        {
+            SyncingThread.ContinueAfter(from, () => target.TrySetFromTask(from));
+        }
+        else
+        {
+            _ = ForwardAsync(from, target);
+        }
     }
 
     private static async Task ForwardAsync(Task<AppendResult> from, TaskCompletionSource<AppendResult> target) => target.TrySetResult(await from);

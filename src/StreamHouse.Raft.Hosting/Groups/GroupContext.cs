@@ -21,7 +21,7 @@ internal sealed record GroupContext(
 
     private static RaftOptions CoreOf(RaftHostOptions options)
     {
-        RaftOptions core = new() { ClusterId = PeerNetwork.CoreClusterId, EntryBytesMax = options.EntryBytesMax, DefersCommits = true };
+        RaftOptions core = new() { ClusterId = PeerNetwork.CoreClusterId, EntryBytesMax = options.EntryBytesMax, DefersCommits = options.DefersCommits };
         return options.Managed is null ? core : core with { DefersCommits = true, UnappliedBytesMax = long.MaxValue, InFlightBytesMax = 4 << 20 };
     }
 }

@@ -180,6 +180,7 @@ internal sealed class MetadataReplica : IAsyncDisposable
         Listen = new(IPAddress.None, 0),
         Peers = new Dictionary<NodeId, EndPoint>(),
         Tick = node.Book.Options.Tick,
+        DefersCommits = true,
         Workers = 1,
         EntryBytesMax = Recorder.EntryBytesMax,
         PendingBytesMax = 2L * Recorder.EntryBytesMax,
