@@ -194,6 +194,11 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
             {
                 Send(message);
             }
+            if (machine is IStoredStateMachine && !ready.CommittedEntries.IsEmpty)
+            {
+                // Such a machine is slow. The log and the peers work meanwhile.
+                worker.HandOver();
+            }
             Apply(ready);
             if (ready.Read is { } read)
             {

@@ -121,6 +121,16 @@ internal sealed class Worker
         Signal();
     }
 
+    /// <summary>Passes the records of the present round to the log, and its messages to the peers. Call it on the worker's thread.</summary>
+    public void HandOver()
+    {
+        if (Batch.Records.Count > 0)
+        {
+            HandOverBatch();
+        }
+        Context.Network.Flush();
+    }
+
     /// <summary>Fails all open requests, and waits for the end of the thread.</summary>
     public void Stop()
     {
@@ -328,11 +338,7 @@ internal sealed class Worker
             }
         }
         _dirty.Clear();
-        if (Batch.Records.Count > 0)
-        {
-            HandOverBatch();
-        }
-        Context.Network.Flush();
+        HandOver();
         bool wakes = _awakeCount == 0 && _awake.Count > 0;
         _awakeCount = _awake.Count;
         if (wakes)
