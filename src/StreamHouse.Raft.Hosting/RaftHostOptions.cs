@@ -45,7 +45,7 @@ public sealed record RaftHostOptions
     /// <summary>Where the node reports peers that come and go, and refusals.</summary>
     public ILoggerFactory Loggers { get; init; } = NullLoggerFactory.Instance;
 
-    /// <summary>See <see cref="RaftOptions.DefersCommits"/>. It suits groups whose followers serve no reads. Managed hosts always defer.</summary>
+    /// <summary>Whether followers learn of a commit only with the next append or <see cref="Tick"/>. Managed hosts wait for a heartbeat anyway.</summary>
     internal bool DefersCommits { get; init; }
 
     /// <summary>False if the application adds peers by itself. A refusal then only means that one node knows it sooner than the other.</summary>

@@ -153,9 +153,10 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
     /// <summary>Returns false if the group skips this tick of the node.</summary>
     public bool Tick()
     {
+        bool announces = _pace.TryAnnounceCommit();
         if (!_pace.IsDue())
         {
-            return false;
+            return announces;
         }
         _pace.Tick();
         _requests?.OnTick();

@@ -17,6 +17,7 @@ internal sealed class Leadership
     private long _tick;
     private long _heartbeatTick;
     private bool _heartbeatIsDue;
+    private bool _commitIsDue;
     private Peer? _successor;
     private int _transferTicks;
     private bool _takeOverIsDue;
@@ -212,6 +213,8 @@ internal sealed class Leadership
         }
     }
 
+    public void AnnounceCommit() => _commitIsDue = true;
+
     /// <summary>Makes the messages that are due. All proposals since the last call share their appends.</summary>
     public void Flush()
     {
@@ -224,12 +227,13 @@ internal sealed class Leadership
         foreach (Peer peer in Peers.All)
         {
             Peers.Replicate(peer);
-            if (_heartbeatIsDue || (peer.SentCommit < Peers.CommitFor(peer) && (!Options.DefersCommits || peer.SentCommit < _changeIndex)))
+            bool defers = Options.DefersCommits && !_commitIsDue && peer.SentCommit >= _changeIndex;
+            if (_heartbeatIsDue || (peer.SentCommit < Peers.CommitFor(peer) && !defers))
             {
                 Peers.SendCommit(peer, MessageKind.Heartbeat, _rounds.Round, _tick);
             }
         }
-        _heartbeatIsDue = false;
+        (_heartbeatIsDue, _commitIsDue) = (false, false);
         if (_takeOverIsDue && _successor?.Match == Log.LastIndex)
         {
             (_takeOverIsDue, _hasAskedToTakeOver) = (false, true);

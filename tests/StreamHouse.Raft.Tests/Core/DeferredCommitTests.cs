@@ -25,4 +25,24 @@ public sealed class DeferredCommitTests
         nodes.Settle();
         nodes.ShouldAllBe(n => n.Membership.Contains(Ids[3]));
     }
+
+    [Fact]
+    public void Announcement_sends_a_deferred_commit_once()
+    {
+        RaftNode[] nodes = [.. Ids[..3].Select(id => new RaftNode(id, Options with { DefersCommits = true }, Stored([], term: 1), seed: 1))];
+        nodes[0].Campaign();
+        nodes.Settle();
+        nodes[0].Propose("command"u8.ToArray());
+        nodes.Settle();
+
+        nodes[0].AnnounceCommit();
+        nodes.Settle();
+        nodes.ShouldAllBe(n => n.AppliedIndex == 2);
+
+        nodes[0].AnnounceCommit();
+        nodes.Settle().ShouldBeEmpty();
+        nodes[0].Propose("command"u8.ToArray());
+        nodes.Settle();
+        nodes.Select(n => n.AppliedIndex).ShouldBe([3, 2, 2]);
+    }
 }

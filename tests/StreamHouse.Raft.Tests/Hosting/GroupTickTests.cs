@@ -31,6 +31,22 @@ public sealed class GroupTickTests
         _node.Drain().ShouldContain(m => m.Kind == MessageKind.Heartbeat && m.To == Ids[1]);
     }
 
+    /// <summary>What a voter has applied exposes a node that comes back from a copy. So it must not lag for a slow heartbeat.</summary>
+    [Fact]
+    public void Deferred_commit_leaves_with_the_next_tick_of_the_node()
+    {
+        RaftNode[] nodes = [.. Ids[..3].Select(id => new RaftNode(id, Options with { DefersCommits = true }, Stored([], term: 1), seed: 1))];
+        nodes[0].Campaign();
+        nodes.Settle();
+        Pace pace = new(1, nodes[0], _context with { Options = _context.Options with { DefersCommits = true } });
+
+        pace.TryAnnounceCommit().ShouldBeTrue();
+
+        nodes.Settle();
+        nodes.ShouldAllBe(n => n.AppliedIndex == 1);
+        pace.TryAnnounceCommit().ShouldBeFalse();
+    }
+
     [Fact]
     public async Task Confirmed_read_waits_for_its_entries_only_while_there_is_a_leader()
     {

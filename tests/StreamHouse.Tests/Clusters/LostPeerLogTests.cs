@@ -19,6 +19,7 @@ public sealed class LostPeerLogTests
 
         // A busy machine can cause further suspicions, but each follows a return.
         await Eventually.TrueAsync(() => Lines("'c' do not respond").Length > 0 && Lines("'c' seems down").Length > 0);
-        Lines("'c' seems down").Length.ShouldBeLessThanOrEqualTo(Lines("'c' is alive").Length);
+        bool[] isDown = [.. Lines("Node 'c' ").Select(line => line.Contains("seems down", StringComparison.Ordinal))];
+        isDown.Zip(isDown.Skip(1)).ShouldNotContain((true, true));
     }
 }
