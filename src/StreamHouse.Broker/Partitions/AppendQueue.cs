@@ -161,7 +161,7 @@ internal sealed class AppendQueue(PartitionWriter partition, TailMemory memory, 
     {
         if (Relay.IsCurrent)
         {
-            SyncingThread.ContinueAfter(from, () => target.TrySetFromTask(from));
+            SyncingThread.ContinueAfter(from, () => _ = ForwardAsync(from, target));
         }
         else
         {
