@@ -179,8 +179,8 @@ public sealed class RaftNode
     /// <summary>Makes a quiesced replica need ticks again.</summary>
     public void Wake() => _roles.Wake();
 
-    /// <summary>Makes a leader send the commit index that <see cref="RaftOptions.DefersCommits"/> holds back.</summary>
-    public void AnnounceCommit() => _roles.Leadership?.AnnounceCommit();
+    /// <summary>Makes a leader send the commit index that <see cref="RaftOptions.DefersCommits"/> holds back. Returns false if there is none.</summary>
+    public bool AnnounceCommit() => _roles.Leadership?.AnnounceCommit() ?? false;
 
     /// <summary>Reports that the write with this number and all before it are synced.</summary>
     public void ReportStored(long write)

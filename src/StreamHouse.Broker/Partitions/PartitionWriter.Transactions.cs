@@ -20,6 +20,8 @@ internal sealed partial class PartitionWriter
         BufferSlice batch = _services.Slabs.Store(bytes.WrittenSpan);
         try
         {
+            // An append can start the log's writer, which must stay on the disk's thread.
+            using Relay.Pause pause = Relay.Suspend();
             return AppendPrepared(new AppendRequest(Partition, batch, Acks.All) { UncompressedBytes = batch.Length });
         }
         finally
@@ -85,6 +87,7 @@ internal sealed partial class PartitionWriter
     {
         Relay.Join();
         await verdict;
+        using Relay.Pause pause = Relay.Suspend();
         SequenceWaiting();
     }
 }

@@ -38,6 +38,17 @@ internal static class Relay
         }
     }
 
+    /// <summary>Keeps the tasks that begin before the result is disposed out of the chain. Use it around calls that can start a loop.</summary>
+    public static Pause Suspend()
+    {
+        bool isJoined = SynchronizationContext.Current == Context;
+        if (isJoined)
+        {
+            SynchronizationContext.SetSynchronizationContext(null);
+        }
+        return new(isJoined);
+    }
+
     /// <summary>Makes the rest of a joined method the first step of a new chain. No continuation waits for that step, so it may be long.</summary>
     public static NewChain BeginAnewAsync() => default;
 
@@ -63,6 +74,18 @@ internal static class Relay
     }
 
     private static void Begin(SendOrPostCallback step, object? state) => RunElsewhere(() => Run(step, state));
+
+    /// <summary>The result of <see cref="Suspend"/>.</summary>
+    internal readonly ref struct Pause(bool wasJoined) : IDisposable
+    {
+        public void Dispose()
+        {
+            if (wasJoined)
+            {
+                SynchronizationContext.SetSynchronizationContext(Context);
+            }
+        }
+    }
 
     /// <summary>The awaiter of <see cref="BeginAnewAsync"/>.</summary>
     internal readonly struct NewChain : ICriticalNotifyCompletion

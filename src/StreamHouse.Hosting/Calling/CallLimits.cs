@@ -6,7 +6,8 @@ internal static class CallLimits
     /// <summary>Larger requests go over HTTP, so that they delay no small one.</summary>
     public const int RequestBytesMax = 64 << 10;
 
-    public const int ReplyBytesMax = int.MaxValue - 1024;
+    /// <summary>Far above the results of such a request. A longer reply ends its stream.</summary>
+    public const int ReplyBytesMax = 64 << 20;
 }
 
 /// <summary>The waits of call streams. Tests shorten them.</summary>

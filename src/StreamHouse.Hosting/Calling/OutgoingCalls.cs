@@ -16,9 +16,10 @@ internal sealed class OutgoingCalls(string address, string secret, CallTimes tim
     public const int OpenMax = 256;
 
     private readonly Lock _lock = new();
-    private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp);
     private readonly Dictionary<int, TaskCompletionSource<PooledBytes>> _open = [];
+    private Socket? _socket;
     private CallSender? _sender;
+    private bool _isDisposed;
     private long _usedAt = Environment.TickCount64;
     private int _lastNumber;
 
@@ -54,8 +55,13 @@ internal sealed class OutgoingCalls(string address, string secret, CallTimes tim
     /// <summary>Ends the stream. Its open calls fail soon.</summary>
     public void Dispose()
     {
-        Volatile.Read(ref _sender)?.Break();
-        _socket.Dispose();
+        Socket? socket;
+        lock (_lock)
+        {
+            (_isDisposed, socket) = (true, _socket);
+            _sender?.Break();
+        }
+        socket?.Dispose();
     }
 
     private static async Task<PooledBytes> AwaitAsync(TaskCompletionSource<PooledBytes> reply, CancellationToken ct)
@@ -67,8 +73,8 @@ internal sealed class OutgoingCalls(string address, string secret, CallTimes tim
 
     private bool Run()
     {
-        using Socket socket = _socket;
-        if (!TryConnect())
+        using Socket? socket = TryCreateSocket();
+        if (socket is null || !TryConnect(socket))
         {
             return false;
         }
@@ -84,18 +90,34 @@ internal sealed class OutgoingCalls(string address, string secret, CallTimes tim
         return true;
     }
 
-    private bool TryConnect()
+    private Socket? TryCreateSocket()
+    {
+        try
+        {
+            lock (_lock)
+            {
+                return _socket = _isDisposed ? null : new(SocketType.Stream, ProtocolType.Tcp);
+            }
+        }
+        catch (SocketException)
+        {
+            // The process has no descriptor left.
+            return null;
+        }
+    }
+
+    private bool TryConnect(Socket socket)
     {
         try
         {
             Uri uri = new($"tcp://{address}");
             Span<byte> answer = [0];
-            _socket.SendTimeout = _socket.ReceiveTimeout = (int)times.Silence.TotalMilliseconds;
-            _socket.Connect(uri.IdnHost, uri.Port);
-            _socket.NoDelay = true;
-            _socket.Send(PlainStreams.EncodeHelloOfCalls(secret));
-            _socket.Receive(answer);
-            _socket.Blocking = false;
+            socket.SendTimeout = socket.ReceiveTimeout = (int)times.Silence.TotalMilliseconds;
+            socket.Connect(uri.IdnHost, uri.Port);
+            socket.NoDelay = true;
+            socket.Send(PlainStreams.EncodeHelloOfCalls(secret));
+            socket.Receive(answer);
+            socket.Blocking = false;
             return answer[0] == PlainStreams.Accepted;
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException or FormatException or ArgumentException or NotSupportedException)

@@ -85,7 +85,7 @@ internal sealed class QuorumHosting(Surroundings host, DataFolder? folder, Liste
     {
         if (Port?.Port is { } port)
         {
-            port.Engine = (kind, request, ct) => TransactionCalls.Answer(broker.Peer, kind, request, ct);
+            port.Engine = (kind, request, ct) => broker.Latch.IsBroken ? null : TransactionCalls.Answer(broker.Peer, kind, request, ct);
             undo.Add(() =>
             {
                 port.Engine = null;

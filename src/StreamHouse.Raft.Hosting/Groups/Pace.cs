@@ -32,7 +32,6 @@ internal sealed class Pace(long group, RaftNode node, GroupContext context, Repl
     private int _period;
     private int _countdown;
     private int _quietTicks;
-    private long _announcedCommit;
 
     private PeerNetwork Network => context.Network;
 
@@ -49,16 +48,7 @@ internal sealed class Pace(long group, RaftNode node, GroupContext context, Repl
     public bool IsDue() => --_countdown <= 0;
 
     /// <summary>Sends a deferred commit with a tick of the node, because the group's own heartbeats are rare. Returns whether there was one.</summary>
-    public bool TryAnnounceCommit()
-    {
-        if (!context.Options.DefersCommits || node.Role != Role.Leader || node.CommitIndex == _announcedCommit)
-        {
-            return false;
-        }
-        _announcedCommit = node.CommitIndex;
-        node.AnnounceCommit();
-        return true;
-    }
+    public bool TryAnnounceCommit() => context.Options.DefersCommits && node.AnnounceCommit();
 
     public void Tick()
     {

@@ -213,7 +213,14 @@ internal sealed class Leadership
         }
     }
 
-    public void AnnounceCommit() => _commitIsDue = true;
+    public bool AnnounceCommit()
+    {
+        foreach (Peer peer in Peers.All)
+        {
+            _commitIsDue |= peer.SentCommit < Peers.CommitFor(peer);
+        }
+        return _commitIsDue;
+    }
 
     /// <summary>Makes the messages that are due. All proposals since the last call share their appends.</summary>
     public void Flush()

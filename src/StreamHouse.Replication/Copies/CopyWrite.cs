@@ -102,8 +102,10 @@ internal sealed class CopyWrite(CopyRow copy, CopyContent content, CopyCalls cal
     private ObjectStoreException Explain(ClusterShape shape, int members, Attempt[] ended)
     {
         Attempt[] failed = [.. ended.Where(a => a.Fault is not null)];
-        string message = $"Cannot store '{copy.Key}': it needs {shape.CopiesMin} copies, and the cluster has {members} members."
-            + string.Concat(failed.Select(a => $" Node '{a.Node.Name}': {a.Fault!.Message}"));
+        string reason = members < shape.CopiesMin
+            ? $"it needs {shape.CopiesMin} copies, and the cluster has only {members} {(members == 1 ? "member" : "members")}"
+            : "too few nodes have confirmed their copy";
+        string message = $"Cannot store '{copy.Key}': {reason}." + string.Concat(failed.Select(a => $" Node '{a.Node.Name}': {a.Fault!.Message}"));
         return failed.Any(a => a.Fault is ObjectStoreFullException)
             ? new ObjectStoreFullException(message)
             : new ObjectStoreException(message) { IsTransient = true };

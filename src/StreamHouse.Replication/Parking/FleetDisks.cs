@@ -46,8 +46,8 @@ internal sealed class FleetDisks(INodeLinks links, Func<IEnumerable<(ReplicaHold
         }
         if (asked - faults.Count < needed)
         {
-            string copies = needed == 1 ? "1 copy" : $"{needed} copies";
-            string message = $"Cannot park '{key}': it needs {copies}, and {live} holders run. {faults.FirstOrDefault()?.Message}".TrimEnd();
+            string wanted = needed == 1 ? "1 copy" : $"{needed} copies";
+            string message = $"Cannot park '{key}': it needs {wanted}, and {live} holders run. {faults.FirstOrDefault()?.Message}".TrimEnd();
             await DeleteAsync(key, ct);
             throw faults.Exists(e => e is ObjectStoreFullException)
                 ? new ObjectStoreFullException(message)

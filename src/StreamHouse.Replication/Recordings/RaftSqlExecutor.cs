@@ -141,7 +141,6 @@ internal sealed class RaftSqlExecutor : ISqlExecutor
             return true;
         }
 
-
         // A recording without statements is proposed too. Its results are true only if no other leader has changed the tables.
         Invariant.Check(recording is not null || batch.Count == 0, "No write runs on tables that another leader has changed.");
         Exception? failure = recording is null ? NodeUnavailableException.NotLeader() : await ProposeAsync(recording.Encode(), ct);

@@ -66,7 +66,6 @@ internal static class FleetChecks
         { LostObjects: 1 } => "An object has no sound copy, so its records cannot be read. See 'streamctl node list'.",
         { LostObjects: > 0 } => $"{nodes.LostObjects} objects have no sound copy, so their records cannot be read. See 'streamctl node list'.",
         { MissingCopies: 1 } => "A copy of an object is missing. Stop no node before 'streamctl node check' allows it.",
-        { MissingCopies: 1 } => "1 copy of an object is missing. Stop no node before 'streamctl node check' allows it.",
         { MissingCopies: > 0 } => $"{nodes.MissingCopies} copies of objects are missing. Stop no node before 'streamctl node check' allows it.",
         _ => null,
     };

@@ -38,12 +38,15 @@ public sealed class GroupTickTests
         RaftNode[] nodes = [.. Ids[..3].Select(id => new RaftNode(id, Options with { DefersCommits = true }, Stored([], term: 1), seed: 1))];
         nodes[0].Campaign();
         nodes.Settle();
+        nodes[0].Propose("command"u8.ToArray());
+        nodes.Settle();
+        nodes[1].AppliedIndex.ShouldBe(1);
         Pace pace = new(1, nodes[0], _context with { Options = _context.Options with { DefersCommits = true } });
 
         pace.TryAnnounceCommit().ShouldBeTrue();
 
         nodes.Settle();
-        nodes.ShouldAllBe(n => n.AppliedIndex == 1);
+        nodes.ShouldAllBe(n => n.AppliedIndex == 2);
         pace.TryAnnounceCommit().ShouldBeFalse();
     }
 

@@ -27,9 +27,8 @@ public sealed class DamagedReplyTests
         (GC.GetAllocatedBytesForCurrentThread() - before).ShouldBeLessThan(128 << 20);
     }
 
-    /// <summary>With <c>DOTNET_GCHeapHardLimit=0x20000000</c>, as in a small container, an unhandled failure would end the process.</summary>
     [Fact]
-    public async Task Reply_that_does_not_fit_into_memory_ends_only_its_stream()
+    public async Task Impossible_reply_ends_its_stream_at_once()
     {
         using TcpListener server = new(IPAddress.Loopback, 0);
         server.Start();
@@ -41,7 +40,6 @@ public sealed class DamagedReplyTests
         new CallFrame(CallKind.Reply, 1, 1 << 30).WriteTo(acceptedAndHeader.AsSpan(1));
 
         socket.Send(acceptedAndHeader);
-        socket.Shutdown(SocketShutdown.Send);
 
         (await ended.Task.WaitAsync(Eventually.Limit, Ct)).ShouldBeTrue();
     }

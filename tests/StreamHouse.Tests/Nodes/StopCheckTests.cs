@@ -100,7 +100,7 @@ public sealed class StopCheckTests
         Failing(Counted() with { LostObjects = 2 }, Whole)!.Error!.ShouldStartWith("2 objects have no sound copy");
         Failing(Counted() with { MissingCopies = 1 }, Whole)!.Error!.ShouldStartWith("A copy of an object is missing");
         Failing(Counted() with { MissingCopies = 2 }, Whole)!.Error!.ShouldStartWith("2 copies of objects are missing");
-        Failing(Counted() with { MissingCopies = 1 }, Whole)!.Error!.ShouldStartWith("1 copy of an object is missing");
+        Failing(Counted() with { MissingCopies = 1 }, Whole)!.Error!.ShouldStartWith("A copy of an object is missing");
         Failing(Counted(), ReplicaSet.Found([1]))!.Error!.ShouldContain("fewer than 3 replicas: t.");
         Failing(Counted(Node(2) with { IsContradicted = true, Progress = "The cure." }), Whole)!.Error.ShouldBe("The cure.");
         Failing(Counted(), Whole, stepsAhead: 1_296_000)!.Agents.ShouldBe(["node-1"]);
