@@ -87,12 +87,13 @@ internal static class QueueSql
         return Array.ConvertAll(stored, rows => rows == 1);
     }
 
-    /// <summary>Adds the rows that are missing.</summary>
+    /// <summary>Adds the rows that are missing. In a copied queue they are copied too, or the source's starts would never reach them.</summary>
     public static void Add(SqlSession session, string group, TopicId topic, IReadOnlyList<(int Partition, long Offset)> starts, long version) =>
         session.ExecuteMany(
-            """
-            INSERT INTO queue_partitions (group_id, topic_id, partition, version, epoch, cursor_offset, start_offset)
-            SELECT @group, topic_id, partition, @version, epoch, @offset, @offset
+            $"""
+            INSERT INTO queue_partitions (group_id, topic_id, partition, version, epoch, cursor_offset, start_offset, copied)
+            SELECT @group, topic_id, partition, @version, epoch, @offset, @offset,
+                   (SELECT coalesce(max(copied), 0) FROM queue_partitions WHERE {OneQueue})
               FROM partition_leases WHERE topic_id = @topic AND partition = @partition
             ON CONFLICT (topic_id, group_id, partition) DO NOTHING
             """,

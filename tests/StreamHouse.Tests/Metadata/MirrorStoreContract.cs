@@ -96,6 +96,23 @@ public abstract class MirrorStoreContract : MetadataStoreContract
     }
 
     [Fact]
+    public async Task Copied_queue_follows_in_a_new_partition_that_its_leader_has_opened_first()
+    {
+        Session process = new(Me, "me", new Dictionary<string, string>()) { KnowsRegions = true, KnowsQueues = true };
+        await Store.RegisterSessionAsync(process, null, Ct);
+        TopicDescription topic = new(new(Id(8)), "t", 1, Durability.Object, TopicConfig.Default, Clock.GetUtcNow());
+        await Store.CreateMirrorAsync(topic, null, MirrorOf(topic.Id), null, ProducerIdBase, Ct);
+        await Store.CopyOffsetsAsync([new("g", new(topic.Id, 0), 3, null) { IsOfQueue = true }], Ct);
+        await Store.GrowMirrorAsync(topic.Id, 2, null, Ct);
+        Lease added = await TakeAsync(new(topic.Id, 1), Me);
+        await Store.LoadQueueAsync(new("g", added.Partition, added.Epoch, Me, 1), Ct);
+
+        await Store.CopyOffsetsAsync([new("g", added.Partition, 9, null) { IsOfQueue = true }], Ct);
+
+        (await Store.ListQueuesAsync("g", topic.Id, Ct)).Select(row => row.StartOffset).ShouldBe([3, 9]);
+    }
+
+    [Fact]
     public async Task Only_the_holder_stores_reports_fences_and_epochs()
     {
         (StoredMirror mirror, Lease lease) = await CreateMirrorAsync();
