@@ -70,4 +70,8 @@ internal abstract class DurabilityRules
     /// <param name="group">The partition's number in the node log.</param>
     /// <param name="endOffset">The end of the committed slice.</param>
     public abstract void Release(NodeLog nodeLog, long group, long endOffset);
+
+    /// <summary>Whether the producer or the topic has chosen an early answer. Kafka's acks=1 is no such choice, because it is a default.</summary>
+    protected static bool IsAsynchronous(Acks acks, TopicConfig config) =>
+        acks is Acks.None or Acks.Leader || (acks == Acks.LeaderOrMajority && config.HasAsyncWrites);
 }

@@ -21,7 +21,7 @@ internal sealed class LocalDurability : DurabilityRules
 
     public override bool HasInSync(int replicasMin) => true;
 
-    public override bool AnswersEarly(Acks acks, TopicConfig config) => acks != Acks.All;
+    public override bool AnswersEarly(Acks acks, TopicConfig config) => IsAsynchronous(acks, config);
 
     public override int BatchBytesMax(NodeLog nodeLog) => nodeLog.BatchBytesMax;
 

@@ -26,8 +26,8 @@ internal sealed class QuorumDurability(IReplicatedLog? log) : DurabilityRules
     public override bool HasInSync(int replicasMin) => log?.HasInSync(replicasMin) ?? false;
 
     // An election needs only a short stall, and drops all that the majority lacks.
-    public override bool AnswersEarly(Acks acks, TopicConfig config) => acks == Acks.None
-        || ((acks == Acks.Leader || (acks == Acks.LeaderOrMajority && config.HasAsyncWrites)) && log is { HearsMajority: true });
+    public override bool AnswersEarly(Acks acks, TopicConfig config) =>
+        acks == Acks.None || (IsAsynchronous(acks, config) && log is { HearsMajority: true });
 
     public override NodeLogAdmission Admit(NodeLog nodeLog, int bytes, bool reserve) => log?.Admit() ?? NodeLogAdmission.Closed;
 

@@ -179,12 +179,12 @@ internal sealed partial class PartitionWriter : IReadablePartition
                 ? RefuseRecords(request, refusal) : Refuse(refusal);
         }
 
-        // If a failover lost an acknowledged batch, the next leader would commit half a transaction.
-        bool mustWait = Durability.IsReplicated && new RecordBatchView(prepared.Batch.Span).IsTransactional;
-        prepared = prepared with { ArrivedAt = arrivedAt, Acks = mustWait ? Acks.All : prepared.Acks };
+        // If a crash or a failover lost an acknowledged batch, the next leader would commit half a transaction.
+        bool isTransactional = new RecordBatchView(prepared.Batch.Span).IsTransactional;
+        prepared = prepared with { ArrivedAt = arrivedAt, Acks = isTransactional ? Acks.All : prepared.Acks };
         try
         {
-            Task<AppendResult> answer = Config.Merge != MergeKind.None && new RecordBatchView(prepared.Batch.Span).IsTransactional
+            Task<AppendResult> answer = Config.Merge != MergeKind.None && isTransactional
                 ? Refuse(AppendResult.Refused(BrokerErrorCode.InvalidRecord, $"'{Topic}' is active-active, so it takes no transactions."))
                 : AppendPrepared(prepared.Transaction is { } claim ? StartCheck(prepared, claim) : prepared);
             prepared.Trace?.EndWith(answer);

@@ -60,11 +60,12 @@ internal sealed class SharedUploader
     /// <summary>Checks a batch as its leader would. Returns null if it must be forwarded, also for the leader to refuse it.</summary>
     public AppendRequest? Prepare(in AppendRequest request, TopicDescription topic)
     {
-        // The other acks are answered before the PUT. The append time and the codec lie inside the batch's checksum.
+        // An early answer must not wait for the PUT. The append time and the codec lie inside the batch's checksum.
         // The leader must check a transactional batch before the batch gets an offset.
         RecordBatchView batch = new(request.Batch.Span);
         CompressionCodec codec = batch.Codec;
-        bool isEligible = request.Acks == Acks.All && DurabilityRules.Of(topic.Durability).WaitsForUpload
+        DurabilityRules rules = DurabilityRules.Of(topic.Durability);
+        bool isEligible = rules.WaitsForUpload && !rules.AnswersEarly(request.Acks, topic.Config)
             && topic.Config.TimestampType == TimestampType.CreateTime && (topic.Config.Compression ?? codec) == codec
             && _cluster.View.AllReadReferences && !IsPaused && !batch.IsTransactional;
 

@@ -13,8 +13,8 @@ public enum Acks
     Leader = 1,
 
     /// <summary>
-    /// Kafka's acks=1, which is the default of some clients. A quorum topic answers once its majority has the batch, but ignores
-    /// min.insync.replicas. With <see cref="TopicConfig.HasAsyncWrites"/>, and for other topics, it equals <see cref="Leader"/>.
+    /// Kafka's acks=1, which is the default of some clients. It waits like <see cref="All"/> on every kind of topic, but ignores
+    /// min.insync.replicas. With <see cref="TopicConfig.HasAsyncWrites"/>, it equals <see cref="Leader"/>.
     /// </summary>
     LeaderOrMajority = 2,
 

@@ -107,7 +107,7 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
     /// <summary><c>streamhouse.agent.group</c>: the group of servers that leads the partitions. Empty for the default group.</summary>
     public string AgentGroup { get; }
 
-    /// <summary><c>streamhouse.async.writes</c>: whether a quorum topic answers Kafka's acks=1 before its majority has the batch.</summary>
+    /// <summary><c>streamhouse.async.writes</c>: whether Kafka's acks=1 is answered before the batch is durable.</summary>
     public bool HasAsyncWrites { get; }
 
     /// <summary><c>streamhouse.cleanup.paused</c>: whether retention and compaction leave the topic alone.</summary>

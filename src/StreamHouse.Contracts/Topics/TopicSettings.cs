@@ -15,7 +15,7 @@ public static class TopicSettings
     private const string Throttles = "The throttled rates of the brokers limit all moves of replicas.";
     private const string Tiering = "The server moves all records to the object store.";
     private const string Format = "There is one message format, version 2.";
-    private const string Synced = "Records are always synced before they are acknowledged.";
+    private const string Synced = "Records are synced before Kafka's clients get an acknowledgement, unless streamhouse.async.writes is set.";
 
     /// <summary>All settings, ordered by name.</summary>
     public static ImmutableArray<TopicSetting> All { get; } =
@@ -118,7 +118,7 @@ public static class TopicSettings
         },
         new("streamhouse.agent.group", Text, "", "The Cluster:AgentGroup of the server that created the topic. A fleet refuses to change it."),
         new("streamhouse.async.writes", Flag, "false",
-            "A quorum topic answers Kafka's acks=1 before a majority has the batch. A failover can lose it."),
+            "Kafka's acks=1 is answered before the batch is durable. A crash or a failover can lose it."),
         new("streamhouse.cleanup.paused", Flag, "false", "Stops retention and compaction. Restored topics and branches begin with true."),
         SchemaDemand.PayloadSetting("key"),
         new("streamhouse.merge", Text, "none", "How an active-active topic resolves concurrent writes. It cannot be changed.")

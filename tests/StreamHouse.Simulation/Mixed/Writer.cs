@@ -6,6 +6,7 @@ using StreamHouse.Contracts.Transactions;
 using StreamHouse.Records;
 using StreamHouse.Records.Partitioning;
 using StreamHouse.Simulation.Actors;
+using StreamHouse.Simulation.Checkers;
 using StreamHouse.Simulation.Kernel;
 
 namespace StreamHouse.Simulation.Mixed;
@@ -29,6 +30,7 @@ internal sealed class Writer(SimKernel kernel, Ledger ledger, Story story, bool 
     private ProducerIdentity? _producer;
     private (int Id, string Field)? _schema;
     private int _urgent;
+    private int _sent;
 
     /// <summary>The only field of its records' schema, which it registers as serializers do. Null for records without a schema.</summary>
     public string? Field { get; set; }
@@ -72,14 +74,20 @@ internal sealed class Writer(SimKernel kernel, Ledger ledger, Story story, bool 
             IsTransactional = isTransactional,
         }).ToArray();
         TransactionClaim? claim = isTransactional ? new(TransactionalId, true) : null;
+
+        // A batch with acks=1 keeps its sequence, so that the ledger can still forbid doubles.
+        Acks acks = !isTransactional && ++_sent % 2 == 0 ? Acks.LeaderOrMajority : Acks.All;
         try
         {
             record.Place = (partition, await site.AskAsync(
                 async broker =>
                 {
-                    AppendResult result = await Requests.AppendAsync(broker, new(topic.Id, partition), batch, Acks.All, claim);
+                    AppendResult result = await Requests.AppendAsync(broker, new(topic.Id, partition), batch, acks, claim);
                     Site.Demand(result.Error, result.Message);
-                    return result.BaseOffset;
+
+                    // A crash seldom comes just before a sync, so the ledger alone would need many seeds to notice.
+                    return result.Durability != AckDurability.Eventual ? result.BaseOffset
+                        : throw new InvariantException($"{record} was acknowledged before it was durable.");
                 },
                 $"{partition}"));
             _sequences[partition] = _sequences.GetValueOrDefault(partition) + 1;

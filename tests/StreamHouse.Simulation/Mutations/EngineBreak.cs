@@ -93,6 +93,9 @@ internal enum EngineBreak
     /// <summary>Serves linearizable reads from memory, without checking the lease row.</summary>
     SkipTheReadBarrier,
 
+    /// <summary>Answers Kafka's acks=1 before the batch is durable, although the topic has no asynchronous writes.</summary>
+    AnswerKafkaAcksOneEarly,
+
     /// <summary>Acknowledges an append with acks=1 with its expected offset, but never sequences it.</summary>
     AcknowledgeUnsequenced,
 

@@ -12,6 +12,7 @@ internal static class MixedBreaks
     [
         new(SkipFingerprint, "HistoryCheck", "found == Likeness.Other", "false"),
         new(SkipFingerprint, "HistoryCheck", "found is Likeness.Same or Likeness.Removed or Likeness.Shorter", "true"),
+        new(AnswerKafkaAcksOneEarly, "DurabilityRules", "config.HasAsyncWrites", "true"),
         new(TrustCopiedRegion, "ReplicaIds", "config.Merge != MergeKind.Lww", "false"),
         new(TrustCopiedRegion, "ReplicaIds", "r.Replica == lost", "false"),
         new(WipeWithoutCopies, "StopCheck", "CheckCopies(node)", "null"),
@@ -29,6 +30,7 @@ internal static class MixedBreaks
     [
         DeliberateBreak.Engine(SkipFingerprint, "goes on copying after its source has come back from a copy", Mixed, 30, 400),
         DeliberateBreak.Engine(TrustCopiedRegion, "keeps the replica id of a region that has come back from a copy", Mixed, 1, 100),
+        DeliberateBreak.Engine(AnswerKafkaAcksOneEarly, "answers Kafka's acks=1 from memory", Mixed, 1, 10),
         DeliberateBreak.Engine(WipeWithoutCopies, "allows a wipe without counting the copies of objects", "mixed wipes", 14, 40),
         DeliberateBreak.Engine(IgnorePausedCleanup, "lets a mirror expire what its source protects", Mixed, 13, 100),
         DeliberateBreak.Engine(DropOffsetsAtReset, "drops the offsets of local groups in a reset", Mixed, 28, 200),

@@ -4,6 +4,8 @@ using StreamHouse.Broker.Partitions;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Contracts.Transactions;
+using StreamHouse.Records;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Engine;
@@ -57,6 +59,36 @@ public class AppendTests
         result.Error.ShouldBe(BrokerErrorCode.None);
         result.Durability.ShouldBe(AckDurability.Eventual);
         rig.Status(topic).HighWatermark.ShouldBe(0);
+    }
+
+    [Theory]
+    [InlineData(Durability.Local, "false", AckDurability.Local)]
+    [InlineData(Durability.Object, "false", AckDurability.Object)]
+    [InlineData(Durability.Local, "true", AckDurability.Eventual)]
+    [InlineData(Durability.Object, "true", AckDurability.Eventual)]
+    public async Task Kafkas_acks_1_is_durable_unless_the_topic_has_asynchronous_writes(Durability durability, string isAsync, AckDurability reached)
+    {
+        await using EngineRig rig = await EngineRig.StartAsync();
+        TopicDescription topic = await rig.CreateTopicAsync("t", 1, durability, (TopicConfig.AsyncWritesName, isAsync));
+
+        AppendResult result = await rig.Append(topic, EngineRig.Batch(["a"]), acks: Acks.LeaderOrMajority).WaitAsync(Eventually.Limit);
+
+        (result.Error, result.Durability).ShouldBe((BrokerErrorCode.None, reached));
+    }
+
+    [Fact]
+    public async Task A_batch_of_a_transaction_is_never_answered_from_memory()
+    {
+        await using EngineRig rig = await EngineRig.StartAsync();
+        TopicDescription topic = await rig.CreateTopicAsync();
+        ProducerIdentity producer = await rig.Broker.Transactions.InitAsync("x", TimeSpan.FromMinutes(1), null, Ct);
+        using RecordBatchBuilder builder = new();
+        builder.Add(1_000, "k"u8, "v"u8);
+        RecordBatchOptions options = new() { ProducerId = producer.Id, ProducerEpoch = producer.Epoch, BaseSequence = 0, IsTransactional = true };
+
+        AppendResult result = await rig.Broker.AppendBatch(new(topic.Id, 0), builder.Build(options).ToArray(), Acks.Leader, new("x", true));
+
+        (result.Error, result.Durability).ShouldBe((BrokerErrorCode.None, AckDurability.Local));
     }
 
     [Theory]

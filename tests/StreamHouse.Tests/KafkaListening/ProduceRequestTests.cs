@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
@@ -169,10 +170,28 @@ public sealed class ProduceRequestTests
     }
 
     [Fact]
-    public async Task Acks_1_is_answered_before_the_batch_is_durable()
+    public async Task Acks_1_waits_until_the_batch_is_durable()
     {
         await using ListenerRig rig = await ListenerRig.StartAsync();
-        await rig.CreateTopicAsync();
+        TopicDescription topic = await rig.CreateTopicAsync();
+        RawClient client = await rig.ConnectAsync();
+        rig.Engine.Log.Close();
+
+        Task<ProduceResponse.Partition> answer = client.ProduceAsync("t", EngineRig.Batch(["a"]), acks: 1);
+        await Eventually.TrueAsync(() => rig.Engine.Status(topic).LogEndOffset == 1);
+
+        // After an early answer, a request for the end would wait for the sync.
+        (await rig.Engine.Broker.Partitions.FindOffsetAsync(new(topic.Id, 0), OffsetQuery.Latest, -1, ReadConsistency.Strong, Ct)).Offset.ShouldBe(0);
+        answer.IsCompleted.ShouldBeFalse();
+        rig.Engine.Log.Open();
+        (await answer).BaseOffset.ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task Acks_1_is_answered_early_by_a_topic_with_asynchronous_writes()
+    {
+        await using ListenerRig rig = await ListenerRig.StartAsync();
+        await rig.Engine.CreateTopicAsync(config: (TopicConfig.AsyncWritesName, "true"));
         RawClient client = await rig.ConnectAsync();
         rig.Engine.Log.Close();
 

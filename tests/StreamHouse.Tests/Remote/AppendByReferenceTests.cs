@@ -30,6 +30,14 @@ public sealed class AppendByReferenceTests : ReferenceRig
     }
 
     [Fact]
+    public async Task Kafkas_acks_1_is_stored_by_reference_and_answered_when_it_is_durable()
+    {
+        (await AppendAsync("a", Acks.LeaderOrMajority)).Durability.ShouldBe(AckDurability.Object);
+
+        (await SlicesAsync()).ShouldBe([(1, true)]);
+    }
+
+    [Fact]
     public async Task Waiting_readers_get_the_new_records_with_their_offsets()
     {
         await AppendAsync("old");

@@ -10,8 +10,8 @@ public sealed record QuorumOptions
     public int FactorDefault { get; init; } = 3;
 
     /// <summary>
-    /// Bytes of a leader's batches that no majority has yet. Above it producers wait. A failover loses at most this much of what acks=1 has
-    /// acknowledged, and one batch for each concurrent append. 64 KiB to 1 GiB.
+    /// Bytes of a leader's batches that no majority has yet. Above it producers wait. A failover loses at most this much of the asynchronous
+    /// writes, and one batch for each concurrent append. 64 KiB to 1 GiB.
     /// </summary>
     [Range(64 << 10, 1 << 30)]
     public int PendingBytesMax { get; init; } = 16 << 20;
