@@ -53,7 +53,7 @@ internal static class GroupSql
                 values[2] = offset.Partition.Partition;
                 values[3] = offset.Offset;
                 values[4] = offset.LeaderEpoch;
-                values[5] = offset.Metadata;
+                values[5] = OffsetMetadata.Write(session.Dialect, offset.Metadata);
                 values[6] = offset.CommittedAt.ToUnixTimeMilliseconds();
             });
         if (stored.Contains(0))
@@ -72,7 +72,7 @@ internal static class GroupSql
              WHERE group_id = @group ORDER BY topic_id, partition
             """,
             row => new GroupOffset(
-                new TopicPartition(new TopicId(row.Guid(0)), row.Int(1)), row.Long(2), row.Int(3), row.TextOrNull(4),
+                new TopicPartition(new TopicId(row.Guid(0)), row.Int(1)), row.Long(2), row.Int(3), OffsetMetadata.Read(row.TextOrNull(4)),
                 DateTimeOffset.FromUnixTimeMilliseconds(row.Long(5))) { HasPending = row.Int(6) == 1 },
             ("@group", group));
 

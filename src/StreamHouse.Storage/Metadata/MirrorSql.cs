@@ -206,9 +206,12 @@ internal static class MirrorSql
             """,
             Array.FindAll(ordered, static o => o.Offset >= 0),
             ["@group", "@topic", "@partition", "@offset", "@metadata", "@stamp"],
-            static (o, values) =>
-                (values[0], values[1], values[2], values[3], values[4], values[5]) =
-                    (o.Group, o.Partition.Topic.Value, o.Partition.Partition, o.Offset, o.Metadata, o.StampMs ?? 0));
+            (o, values) =>
+            {
+                (values[0], values[1], values[2], values[3]) = (o.Group, o.Partition.Topic.Value, o.Partition.Partition, o.Offset);
+                values[4] = OffsetMetadata.Write(session.Dialect, o.Metadata);
+                values[5] = o.StampMs ?? 0;
+            });
         return true;
     }
 

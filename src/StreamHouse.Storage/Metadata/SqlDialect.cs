@@ -47,6 +47,9 @@ internal abstract class SqlDialect
     /// <summary>Clause that locks the rows of a query against changes, but allows other shared locks. Null if the database has only one writer.</summary>
     public virtual string? LockShared => null;
 
+    /// <summary>Whether a text may contain U+0000.</summary>
+    public virtual bool StoresZeros => true;
+
     /// <summary>Reads what tells this database from its copies.</summary>
     public virtual IdentityReader Identity { get; } = new();
 

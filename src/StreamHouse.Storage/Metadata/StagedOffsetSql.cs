@@ -59,7 +59,7 @@ internal static class StagedOffsetSql
                 values[3] = offset.Partition.Partition;
                 values[4] = offset.Offset;
                 values[5] = offset.LeaderEpoch;
-                values[6] = offset.Metadata;
+                values[6] = OffsetMetadata.Write(session.Dialect, offset.Metadata);
                 values[7] = offset.CommittedAt.ToUnixTimeMilliseconds();
             });
         if (session.Scalar("SELECT count(*) FROM staged_offsets WHERE producer_id = @producer", ("@producer", transaction.ProducerId))

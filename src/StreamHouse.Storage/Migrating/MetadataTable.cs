@@ -22,6 +22,20 @@ internal sealed record MetadataTable(string Name, IReadOnlyList<string> Columns)
     /// <summary>Reads the rows one at a time.</summary>
     public IEnumerable<object?[]> Read(SqlSession session) => session.Stream($"SELECT {ColumnList} FROM {Name}");
 
+    /// <summary>Reads the rows in the form that PostgreSQL needs.</summary>
+    public IEnumerable<object?[]> ReadPortable(SqlSession session)
+    {
+        int column = Columns.ToList().IndexOf(OffsetMetadata.Column);
+        foreach (object?[] row in Read(session))
+        {
+            if (column >= 0)
+            {
+                row[column] = OffsetMetadata.MakePortable(row[column]);
+            }
+            yield return row;
+        }
+    }
+
     private static List<MetadataTable> ReadSchema()
     {
         using SqlSession empty = SqliteConnections.OpenInMemory(TimeProvider.System);

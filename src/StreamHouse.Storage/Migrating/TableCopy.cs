@@ -26,7 +26,7 @@ internal static class TableCopy
             bool[] isJson = [.. table.Columns.Select(documents.Contains)];
             UInt128 sent = 0;
             target.ExecuteOnce($"DELETE FROM {table.Name}");
-            PostgresCopy.Insert(target, table.Name, table.Columns, table.Read(source).Chunk(BatchRows).SelectMany(batch =>
+            PostgresCopy.Insert(target, table.Name, table.Columns, table.ReadPortable(source).Chunk(BatchRows).SelectMany(batch =>
             {
                 RequireStorable(batch, table);
                 sent += Checksum(batch, isJson, ct);

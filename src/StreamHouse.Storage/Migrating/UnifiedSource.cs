@@ -157,13 +157,13 @@ public sealed class UnifiedSource : IDisposable
     private static long CountStorable(SqlSession session, MetadataTable table)
     {
         long rows = 0;
-        foreach (object?[] row in table.Read(session))
+        foreach (object?[] row in table.ReadPortable(session))
         {
             if (Array.Exists(row, value => value is string text && text.Contains('\0', StringComparison.Ordinal)))
             {
                 throw new MigrationRefusedException(
                     $"The row of '{row[0]}' in the table {table.Name} contains the character U+0000, which PostgreSQL cannot store.",
-                    "If it belongs to a consumer group, delete the group, or commit its offsets with other metadata.");
+                    "If it belongs to a consumer group, delete the group.");
             }
             rows++;
         }

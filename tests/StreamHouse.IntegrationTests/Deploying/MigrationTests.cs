@@ -206,6 +206,18 @@ public sealed class MigrationTests(S3Gateway gateway, OldServer old) : IClassFix
     }
 
     [Fact]
+    public async Task The_metadata_of_a_commit_moves_with_its_zero_byte()
+    {
+        await using MigrationRig rig = await MigrationRig.CreateAsync(gateway, old.Drained);
+        rig.ChangeSource("UPDATE group_offsets SET group_id = 'python', metadata = 'a' || char(0)");
+
+        await rig.MigrateAsync();
+
+        await using StreamHouseClient fleet = new((await rig.StartFleetAsync()).Grpc.ToString());
+        (await fleet.Admin.FetchGroupOffsetsAsync("python", ct: Ct)).Select(offset => offset.Metadata).Distinct().ShouldBe(["a\0"]);
+    }
+
+    [Fact]
     public async Task A_source_that_a_fleet_could_not_continue_is_refused()
     {
         // Each fault is checked before those above it.
@@ -214,7 +226,7 @@ public sealed class MigrationTests(S3Gateway gateway, OldServer old) : IClassFix
         [
             ("UPDATE cluster SET milestone = 1", "is older than the objects"),
             ("UPDATE partition_leases SET node_log = topic_id", "The node log of"),
-            ("UPDATE group_offsets SET metadata = 'a' || char(0)", "U+0000"),
+            ("UPDATE group_offsets SET group_id = group_id || char(0)", "U+0000"),
             ("""UPDATE topics SET config = '{"streamhouse.agent.group":"x"}'""", "names an agent group"),
             ("DELETE FROM schema_version WHERE version > 7", "has schema version 7"),
         ])

@@ -26,6 +26,21 @@ public abstract class GroupStoreContract : MetadataStoreContract
         (await Store.FetchOffsetsAsync("other", Ct)).ShouldBeEmpty();
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Metadata_keeps_its_zero_bytes_and_whatever_looks_like_their_stored_form(int which)
+    {
+        string[] texts = ["file-17\0", "\0a\0ü", "\uFFFFbase64:YQA="];
+        TopicDescription topic = await CreateTopicAsync();
+        GroupOffset offset = new(new(topic.Id, 0), 5, -1, texts[which], When);
+
+        (await Store.CommitOffsetsAsync("g", [offset], Ct)).ShouldBe([true]);
+
+        (await Store.FetchOffsetsAsync("g", Ct)).ShouldBe([offset]);
+    }
+
     [Fact]
     public async Task Offsets_of_unknown_or_deleted_topics_are_refused_one_by_one()
     {

@@ -47,8 +47,9 @@ public abstract class MirrorStoreContract : MetadataStoreContract
         await Store.CopyOffsetsAsync(Copies(2), Ct);
 
         (await Store.ListOffsetsAsync(Ct)).Select(o => (o.Group, o.Offset)).ShouldBe([("following", 3L), ("moved", 7L)]);
+        (await Store.FetchOffsetsAsync("following", Ct)).Single().Metadata.ShouldBe("note\0");
 
-        CopiedOffset[] Copies(long offset) => [new("following", lease.Partition, offset, "note"), new("moved", lease.Partition, offset, null)];
+        CopiedOffset[] Copies(long offset) => [new("following", lease.Partition, offset, "note\0"), new("moved", lease.Partition, offset, null)];
     }
 
     [Fact]

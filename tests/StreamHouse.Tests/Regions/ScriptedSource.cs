@@ -35,6 +35,9 @@ internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
     /// <summary>Offsets in partition 0. A group without any is asked of <see cref="ReadCommit"/>, if it is one of <see cref="Groups"/>.</summary>
     public ConcurrentDictionary<(string Group, string Topic), long> Commits { get; } = [];
 
+    /// <summary>The metadata of all <see cref="Commits"/>.</summary>
+    public string? CommitMetadata { get; set; }
+
     public IReadOnlyList<string> ShareGroups { get; set; } = [];
 
     /// <summary>The groups that the link's user may not describe.</summary>
@@ -91,7 +94,7 @@ internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
         partitions is not null ? throw new LinkException("It would answer for each partition.")
         : Hidden.Contains(group) ? throw new LinkException("It refuses.")
         : Groups.Contains(group) ? [new RemoteCommit(new("t", 0), await ReadCommit(group), null)]
-        : [.. Commits.Where(c => c.Key.Group == group).Select(c => new RemoteCommit(new(c.Key.Topic, 0), c.Value, null))];
+        : [.. Commits.Where(c => c.Key.Group == group).Select(c => new RemoteCommit(new(c.Key.Topic, 0), c.Value, CommitMetadata))];
 
     public async Task<IReadOnlyList<RemoteCommit>?> ReadQueueStartsAsync(string group, CancellationToken ct) =>
         await ReadCommitsAsync(group, null, ct) is [_, ..] starts ? starts : null;

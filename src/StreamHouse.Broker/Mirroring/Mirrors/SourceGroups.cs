@@ -155,7 +155,7 @@ internal sealed class SourceGroups
         {
             foreach (StoredMirror mirror in _bySource[commit.Partition.Topic].Where(m => Chooses(m, group)))
             {
-                bool fits = commit.Metadata is not { } text || (text.Length <= MetadataLengthMax && !text.Contains('\0', StringComparison.Ordinal));
+                bool fits = commit.Metadata is not { Length: > MetadataLengthMax };
                 TopicPartition partition = new(mirror.Topic, commit.Partition.Partition);
                 dropsMetadata |= !fits;
                 found.Add(partition);

@@ -49,6 +49,8 @@ internal class PostgresDialect(string source) : SqlDialect
 
     public override string LockShared => " FOR SHARE";
 
+    public override bool StoresZeros => false;
+
     public override IdentityReader Identity { get; } = new PostgresIdentity();
 
     public override void Bind(DbParameter parameter, object? value)
