@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Records the promises and the data of a release in tests/releases, and makes it the version that the tests upgrade from.
+# Records the interfaces and the data of the latest release in tests/releases, and makes it the version that the tests upgrade from.
 #   eng/add-release.sh COMMIT [PROGRAMS]
 # It builds the commit from the git history, and needs the tools of eng/test-tools.sh.
 # PROGRAMS is a folder with that commit's programs and packages, if they are built already.
@@ -25,7 +25,7 @@ build() { eng/dotnet.sh build "$@" --configuration Release --verbosity quiet -p:
 if [ -z "$programs" ]; then
   programs=$work/programs
   for project in Server Cli Raft.Hosting Testing Client.Schemas Client.EntityFrameworkCore Aspire.Client Aspire.Hosting; do
-    [ ! -d "$work/source/src/StreamHouse.$project" ] || build "$work/source/src/StreamHouse.$project" --output "$programs" "-p:SourceRevisionId=$commit"
+    build "$work/source/src/StreamHouse.$project" --output "$programs" "-p:SourceRevisionId=$commit"
   done
 fi
 build eng/release-guard
@@ -40,7 +40,9 @@ eng/release-guard/bin/Release/net10.0/release-guard "$work/source" "$programs" "
 mkdir -p "$baseline"
 cp -r "$work/baseline/." "$baseline"
 
-if git merge-base --is-ancestor "$(sed -n 's/^commit=//p' eng/previous-version.sh)" "$commit"; then
-  sed -i "s/^commit=.*/commit=$commit/" eng/previous-version.sh
-fi
+# Earlier releases keep only their data.
+for release in tests/releases/*; do
+  [ "$release" = "$baseline" ] || rm -f "$release"/{answers,api,calls,commands,exit-codes,metrics,openapi,protos,settings}.txt
+done
+sed -i "s/^commit=.*/commit=$commit/" eng/previous-version.sh
 echo "Recorded $baseline."

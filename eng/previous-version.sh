@@ -4,7 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 # The latest release. eng/add-release.sh changes this line.
-commit=bb10816b
+commit=ae64d227
 
 folder=${XDG_CACHE_HOME:-$HOME/.cache}/streamhouse/version-$commit
 if [ ! -d "$folder" ]; then

@@ -4,18 +4,18 @@ using StreamHouse.ReleaseGuard.Running;
 
 namespace StreamHouse.ReleaseGuard;
 
-/// <summary>The folder with the promises of one release. Each kind of promise is a text file with one fact a line.</summary>
+/// <summary>The folder with the data and the promises of one release. Each kind of promise is a text file with one fact a line.</summary>
 public sealed class Baseline(string folder)
 {
     public string Folder { get; } = folder;
 
-    public Features Features => Features.Of(Read("settings"));
+    public Features Features => Enum.Parse<Features>(string.Join(',', Read("features")));
 
     public IReadOnlyList<string> Read(string kind) => File.ReadAllLines(PathOf(kind));
 
     /// <summary>
-    /// Returns the promises of a kind that today's facts break. The optional file <c>KIND.accepted.txt</c> lists breaks that cannot be mended. Each
-    /// line is a regular expression that drops promises, or <c>EXPRESSION => TEXT</c>, which rewrites them. A line that changes nothing is a break.
+    /// Returns the promises of a kind that today's facts break. The optional file <c>KIND.accepted.txt</c> lists stored facts that show differently.
+    /// Each line is a regular expression that drops facts, or <c>EXPRESSION => TEXT</c>, which rewrites them. A line that changes nothing is a break.
     /// </summary>
     public IReadOnlyList<string> FindBreaks(string kind, IEnumerable<string> today)
     {

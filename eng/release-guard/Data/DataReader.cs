@@ -15,7 +15,14 @@ public static partial class DataReader
     public static IReadOnlyList<string> Settings { get; } = ["Groups:OffsetsRetention=36500d", "Transactions:IdRetention=36500d"];
 
     /// <summary>The name of the region that has the data. The other region runs only while the release writes.</summary>
-    public static string[] RegionSettings(Features features) => features.Regions ? ["Regions:Name=west"] : [];
+    public static string Region => "Regions:Name=west";
+
+    /// <summary>The settings that a user chose for a queue. Some equal the defaults of their release, and must outlive a change of those.</summary>
+    internal static string[] ChosenQueueSettings =>
+    [
+        "streamhouse.order=key", "share.delivery.count.limit=3", "streamhouse.retry.backoff.ms=0", "streamhouse.delay.max.ms=60000",
+        "errors.deadletterqueue.topic.name=letters", "errors.deadletterqueue.copy.record.enable=false",
+    ];
 
     public static async Task<IReadOnlyList<string>> ReadAsync(RunningServer server)
     {
@@ -36,7 +43,7 @@ public static partial class DataReader
             await AddAsync($"/v1/groups/{group!["group"]}/offsets");
         }
         await AddAsync("/v1/groups/members");
-        if (server.Features.Logins)
+        if (server.Features.HasFlag(Features.Logins))
         {
             await AddAsync("/v1/topics/objects/records/rules");
             await AddAsync("/v1/cluster/settings");
@@ -49,22 +56,27 @@ public static partial class DataReader
             string write = $"produce objects no --user alice --password {RunningServer.Password}";
             facts.Add($"alice writes: exit code {(await server.StreamctlAsync(write)).ExitCode}");
         }
-        if (server.Features.Schemas)
+        if (server.Features.HasFlag(Features.Schemas))
         {
             foreach (string path in (string[])["/schemas?deleted=true", "/subjects/avro/versions", "/config/avro", "/mode/json"])
             {
                 await AddAsync(path);
             }
         }
-        if (server.Features.Splits)
+        if (server.Features.HasFlag(Features.Splits))
         {
             await AddAsync("/v1/topics/split/splits");
         }
-        if (server.Features.Regions)
+        if (server.Features.HasFlag(Features.Regions))
         {
             string mirrors = (await server.StreamctlAsync("mirror status -o json")).Succeeded();
             facts.AddRange(JsonPaths.Values(mirrors).Where(value => StoredOfMirrors().IsMatch(value)).Select(value => $"mirror status {value}"));
             facts.Add($"a write to the mirror: exit code {(await server.StreamctlAsync("produce mirror no")).ExitCode}");
+        }
+        if (server.Features.HasFlag(Features.Queues))
+        {
+            facts.AddRange(await DescribeQueueAsync(server, "plain", []));
+            facts.AddRange(await DescribeQueueAsync(server, "chosen", ChosenQueueSettings));
         }
         return facts;
 
@@ -112,6 +124,15 @@ public static partial class DataReader
         (await server.StreamctlAsync("produce counters --key new 1")).Succeeded();
         using IConsumer<string?, string?> consumer = server.Consumer("reader");
         return int.Parse(consumer.ReadAll("counters", 0)[^1].Message.Value!, CultureInfo.InvariantCulture);
+    }
+
+    // The other counts grow with the records that the test appends, and the other settings are defaults of the version.
+    private static async Task<IEnumerable<string>> DescribeQueueAsync(RunningServer server, string group, string[] chosen)
+    {
+        JsonNode queue = JsonNode.Parse(await server.CallAsync("GET", $"/v1/topics/jobs/queues/{group}"))!;
+        IEnumerable<string> names = chosen.Select(setting => setting.Split('=')[0]);
+        return names.Select(name => $"queue {group} has {name} = {queue["settings"]![name]}")
+            .Append($"queue {group} starts at {queue["partitions"]![0]!["startOffset"]}, with {queue["dead"]} dead");
     }
 
     // The audit log grows with every login.

@@ -15,38 +15,37 @@ internal static class DataWriter
     public static async Task RecordAsync(Programs programs, IStorage storage, Baseline baseline)
     {
         using TemporaryFolder folder = new();
-        Features features = baseline.Features;
-        string[] eager = features.Compaction ? ["Compaction:Interval=200ms", "Compaction:DirtyBytesMin=0"] : [];
-        string[] settings = [.. RunningServer.FirstSettings(features), .. eager, "LocalUploads:FlushInterval=100ms"];
+        string[] settings =
+            [.. RunningServer.FirstSettings, "Compaction:Interval=200ms", "Compaction:DirtyBytesMin=0", "LocalUploads:FlushInterval=100ms"];
         using TemporaryFolder eastFolder = new();
 
         // The other region must have a link back, but need not reach it.
         using Socket closed = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        await using (RunningServer? east = features.Regions
-            ? await RunningServer.StartAsync(programs, features, eastFolder.Path, [.. settings, $"Links:west:Address={closed.LocalEndPoint}"])
-            : null)
+        await using (RunningServer east = await RunningServer.StartAsync(
+            programs, Features.All, eastFolder.Path, [.. settings, $"Links:west:Address={closed.LocalEndPoint}"]))
         await using (RunningServer first = await storage.StartAsync(
-            programs, features, folder.Path, [.. settings, .. DataReader.RegionSettings(features), .. east?.LinkSettings("east") ?? []]))
+            programs, Features.All, folder.Path, [.. settings, DataReader.Region, .. east.LinkSettings("east")]))
         {
             await WriteTopicsAsync(first);
-            await (features.Logins ? WriteRulesAsync(first) : Task.CompletedTask);
-            await (features.Compaction ? WriteCompactedAsync(first) : Task.CompletedTask);
-            await (features.Transactions ? WriteTransactionsAsync(first, "early") : Task.CompletedTask);
-            await (features.Schemas ? WriteSchemasAsync(first) : Task.CompletedTask);
-            await (features.Splits ? WriteSplitAsync(first) : Task.CompletedTask);
-            await (east is not null ? WriteRegionsAsync(first, east) : Task.CompletedTask);
-            await (features.Checkpoints ? RunAsync(first, "topic branch objects branch --groups", "checkpoint create") : Task.CompletedTask);
+            await WriteRulesAsync(first);
+            await WriteCompactedAsync(first);
+            await WriteTransactionsAsync(first, "early");
+            await WriteSchemasAsync(first);
+            await WriteSplitAsync(first);
+            await WriteQueuesAsync(first);
+            await WriteRegionsAsync(first, east);
+            await RunAsync(first, "topic branch objects branch --groups", "checkpoint create");
             await first.StopAsync();
         }
 
         // The records of this second run stay in a folder's node log, and in a cluster's Raft logs. A checkpoint would upload them.
         // Turning checkpoints off also deletes the old ones, so only a fleet keeps them.
-        string[] quiet = features.Checkpoints && storage is FolderStorage ? ["Recovery:Enabled=false"] : [];
+        string[] quiet = storage is FolderStorage ? ["Recovery:Enabled=false"] : [];
         await using RunningServer server = await storage.StartAsync(
-            programs, features, folder.Path, [.. DataReader.RegionSettings(features), .. quiet, "LocalUploads:FlushInterval=1h"]);
+            programs, Features.All, folder.Path, [DataReader.Region, .. quiet, "LocalUploads:FlushInterval=1h"]);
         await WriteCodecsAsync(server, "late");
-        using IProducer<string?, string?>? pending = features.Transactions ? await LeaveTransactionOpenAsync(server) : null;
+        using IProducer<string?, string?> pending = await LeaveTransactionOpenAsync(server);
         using IConsumer<string?, string?> member = server.Join("members", "objects");
         baseline.Write($"{storage.Name}.contents", await DataReader.ReadAsync(server));
         await server.KillAsync();
@@ -66,15 +65,6 @@ internal static class DataWriter
         await server.CallAsync(
             "PUT", "/v1/groups/readers/offsets",
             """{"offsets":[{"topic":"codecs","partition":1,"offset":4,"metadata":"a note"},{"topic":"objects","partition":0,"offset":3}]}""");
-
-        // Later releases reserve these names, or refuse the second as too similar to the first.
-        foreach (string name in (string[])["__group_coordinators", "__group_coordinators.old", "__consumer_offsets", "a.b", "a_b"])
-        {
-            if ((await server.StreamctlAsync($"topic create {name} --partitions 1 {Forever}")).ExitCode == 0)
-            {
-                await RunAsync(server, $"produce {name} kept");
-            }
-        }
     }
 
     private static async Task WriteCodecsAsync(RunningServer server, string run)
@@ -139,6 +129,23 @@ internal static class DataWriter
     private static Task WriteSplitAsync(RunningServer server) => RunAsync(
         server, $"topic create split --partitions 1 {Forever}", "produce split --key-separator : a:1 b:1 c:1 d:1",
         "topic split split --partitioner murmur2 --yes", "produce split --key-separator : a:2 b:2 c:2 d:2");
+
+    // Each queue has an accepted and a dead record. Only the group "chosen" has settings of its own.
+    private static async Task WriteQueuesAsync(RunningServer server)
+    {
+        await RunAsync(
+            server, $"topic create jobs --partitions 1 {Forever}", "produce jobs --key-separator : a:1 b:2 c:3 d:4",
+            $"topic create letters --partitions 1 {Forever} --config errors.deadletterqueue.group.enable=true", "queue create jobs plain",
+            $"queue create jobs chosen {string.Join(' ', DataReader.ChosenQueueSettings.Select(setting => $"--config {setting}"))}");
+        foreach (string group in (string[])["plain", "chosen"])
+        {
+            string receive = $"queue receive jobs {group} --max 1 --wait 30s";
+            await RunAsync(server, $"{receive} --then reject", $"{receive} --then ack");
+            await Wait.UntilAsync(
+                "the rejected record is dead",
+                async () => (int)JsonNode.Parse(await server.CallAsync("GET", $"/v1/topics/jobs/queues/{group}"))!["dead"]! == 1);
+        }
+    }
 
     private static async Task WriteRegionsAsync(RunningServer west, RunningServer east)
     {

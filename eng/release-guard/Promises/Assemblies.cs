@@ -15,7 +15,7 @@ public static class Assemblies
     /// <summary>Whether an assembly is one of the packages for other programs.</summary>
     public static bool IsPackage(string name) => Ours.Contains(name);
 
-    /// <summary>Returns .NET, the packages in a folder, and the libraries that they and the guides use.</summary>
+    /// <summary>Returns .NET, the packages in a folder, and the libraries that they use.</summary>
     public static IReadOnlyList<MetadataReference> In(string folder)
     {
         IEnumerable<string> loadable = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator);

@@ -19,26 +19,25 @@ public sealed record ProbeResults(
 /// <summary>Runs the commands and requests of probes.txt against a new server.</summary>
 public static class Probes
 {
-    public static async Task<ProbeResults> RunAsync(Programs programs, Features features)
+    public static async Task<ProbeResults> RunAsync(Programs programs)
     {
         using TemporaryFolder folder = new();
         using TemporaryFolder spare = new();
-        string[] first = RunningServer.FirstSettings(features);
-        await using RunningServer? east =
-            features.Clusters ? await new ClusterNodes(IPAddress.Loopback, 1).StartAsync(programs, features, spare.Path, first) : null;
+        string[] first = RunningServer.FirstSettings;
+        await using RunningServer east = await new ClusterNodes(IPAddress.Loopback, 1).StartAsync(programs, Features.All, spare.Path, first);
 
         // endpoints.json and the exit code are promises of the process.
         await using RunningServer server =
-            await RunningServer.StartAsync(programs with { Embed = null }, features, folder.Path, [.. first, .. east?.LinkSettings("east") ?? []]);
+            await RunningServer.StartAsync(programs with { Embed = null }, Features.All, folder.Path, [.. first, .. east.LinkSettings("east")]);
         List<string> answers = [.. JsonPaths.Types(server.Endpoints.ToJsonString()).Select(field => $"endpoints.json => {field}")];
         List<string> unknown = [];
         List<string> surprises = [];
-        using (east is null ? null : await LeaveTransactionOpenAsync(east))
+        using (await LeaveTransactionOpenAsync(east))
         using (await PrepareAsync(server))
         {
             foreach (string[] line in ReadScript())
             {
-                string probe = line[1].Replace("EAST", (string)(east ?? server).Endpoints["grpc"]!, StringComparison.Ordinal);
+                string probe = line[1].Replace("EAST", (string)east.Endpoints["grpc"]!, StringComparison.Ordinal);
                 (int code, string output, string error) = await RunOneAsync(programs, server, spare.Path, probe);
                 if (code != int.Parse(line[0].TrimEnd('~'), CultureInfo.InvariantCulture))
                 {
@@ -67,12 +66,9 @@ public static class Probes
     private static async Task<IDisposable> PrepareAsync(RunningServer server)
     {
         (await server.StreamctlAsync("topic create stored --partitions 1 --durability object")).Succeeded();
-        using IProducer<string?, string?> producer = server.Features.Transactions ? server.BeginTransaction("writer") : server.Producer();
+        using IProducer<string?, string?> producer = server.BeginTransaction("writer");
         await producer.ProduceAsync("stored", new Message<string?, string?> { Key = "k", Value = "v" });
-        if (server.Features.Transactions)
-        {
-            producer.CommitTransaction();
-        }
+        producer.CommitTransaction();
 
         // The audit log has objects too, so ask which one holds the record.
         JsonNode slices = JsonNode.Parse((await server.StreamctlAsync("segment list stored -o json")).Succeeded())!;
@@ -114,7 +110,7 @@ public static class Probes
             return await Command.RunAsync(programs.Server, [.. words[1].Split(' '), "--set", "ShutdownTimeout=1s"]);
         }
         string[] request = words[1].Split(' ', 2);
-        if (request[0] == "/schemas/ids/1" && server.Features.Schemas)
+        if (request[0] == "/schemas/ids/1")
         {
             // The server has a link, so it does not count its ids from 1.
             request[0] = $"/schemas/ids/{JsonNode.Parse(await server.CallAsync("GET", "/subjects/payments-value/versions/1"))!["id"]}";

@@ -14,10 +14,6 @@ public static partial class Settings
         return accepted.Select(value => $"{key} accepts {value}").Concat(variables.Select(variable => Variable(key, variable)));
     });
 
-    /// <summary>Lists the second variables, such as <c>DATABASE_URL</c>, of a release before 0.6.0, which has them only in a guide.</summary>
-    public static IEnumerable<string> ReadAliases(string guide) =>
-        Alias().Matches(guide).Select(row => Variable(row.Groups[2].Value, row.Groups[1].Value));
-
     /// <summary>The fact that a variable sets a setting.</summary>
     private static string Variable(string key, string variable) => $"{key} is read from {variable}";
 
@@ -25,7 +21,4 @@ public static partial class Settings
         @"^(?<key>\S+) =.*\n(?: .*\n)*?(?: +Also read from (?<alias>\w+)\n)* +(?<range>[^;\n]+); (?<variable>STREAMHOUSE_\w+)$",
         RegexOptions.Multiline)]
     private static partial Regex Entry();
-
-    [GeneratedRegex(@"^\| `([A-Z0-9_]+)` \| `([\w:]+)` \|$", RegexOptions.Multiline)]
-    private static partial Regex Alias();
 }

@@ -3,22 +3,19 @@ using System.Text.Json.Nodes;
 
 namespace StreamHouse.ReleaseGuard.Running;
 
-/// <summary>A server of any version as a process on free ports. Disposal ends it with SIGKILL.</summary>
+/// <summary>A server as a process on free ports. Disposal ends it with SIGKILL.</summary>
 internal sealed class ProcessHost : IServerHost
 {
     private readonly string _endpoints;
     private readonly Process _process;
     private readonly Task<string[]> _log;
 
-    public ProcessHost(string program, Features features, string folder, IEnumerable<string> settings)
+    public ProcessHost(string program, string folder, IEnumerable<string> settings)
     {
         _endpoints = Path.Combine(folder, "endpoints.json");
         Directory.CreateDirectory(folder);
         File.Delete(_endpoints);
-        if (features.Fleets)
-        {
-            settings = settings.Append($"EndpointsFile={_endpoints}");
-        }
+        settings = settings.Append($"EndpointsFile={_endpoints}");
         string[] args = ["--data-dir", folder, "--grpc-port", "0", "--http-port", "0", "--kafka-port", "0"];
         _process = Command.Start(program, [.. args, .. settings.SelectMany(setting => new[] { "--set", setting })], null);
         _log = Task.WhenAll(_process.StandardOutput.ReadToEndAsync(), _process.StandardError.ReadToEndAsync());

@@ -15,20 +15,3 @@ public sealed record Programs(string Server, StreamctlRunner Streamctl)
     public static Programs In(string folder) =>
         new(Path.Combine(folder, "streamhouse"), new LoadedStreamctl(Path.GetFullPath(Path.Combine(folder, "streamctl.dll"))).RunAsync);
 }
-
-/// <summary>The parts of the product that early releases lack.</summary>
-public sealed record Features(
-    bool Logins, bool Transactions, bool Compaction, bool Fleets, bool Checkpoints, bool Clusters, bool Schemas, bool Splits, bool Regions)
-{
-    public static Features All { get; } = new(true, true, true, true, true, true, true, true, true);
-
-    /// <summary>Reads the features from the lines of a release's <c>settings.txt</c>.</summary>
-    public static Features Of(IReadOnlyCollection<string> settings)
-    {
-        return new Features(
-            Has("Security:"), Has("Transactions:"), Has("Compaction:"), Has("Postgres:"), Has("Recovery:"), Has("Cluster:Seeds"), Has("Registry:"),
-            Has("Splits:"), Has("Regions:"));
-
-        bool Has(string section) => settings.Any(line => line.StartsWith(section, StringComparison.Ordinal));
-    }
-}

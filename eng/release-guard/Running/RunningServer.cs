@@ -21,7 +21,7 @@ public sealed class RunningServer : IAsyncDisposable
     private RunningServer(Programs programs, Features features, string folder, IServerHost host)
     {
         (_programs, Features, Folder, _host) = (programs, features, folder, host);
-        if (features.Logins)
+        if (features.HasFlag(Features.Logins))
         {
             _http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"admin:{Password}")));
         }
@@ -42,7 +42,7 @@ public sealed class RunningServer : IAsyncDisposable
     /// <param name="settings">Settings as <c>Key=Value</c>.</param>
     public static async Task<RunningServer> StartAsync(Programs programs, Features features, string folder, IEnumerable<string> settings)
     {
-        IServerHost host = programs.Embed?.Invoke(folder, settings) ?? new ProcessHost(programs.Server, features, folder, settings);
+        IServerHost host = programs.Embed?.Invoke(folder, settings) ?? new ProcessHost(programs.Server, folder, settings);
         RunningServer server = new(programs, features, folder, host);
         try
         {
@@ -75,9 +75,8 @@ public sealed class RunningServer : IAsyncDisposable
         }
     }
 
-    /// <summary>The settings for the first start, which turn logins on if the version has them.</summary>
-    public static string[] FirstSettings(Features features) =>
-        features.Logins ? ["Security:CreateAdmin=true", $"Security:AdminPassword={Password}"] : [];
+    /// <summary>The settings for the first start, which turn logins on.</summary>
+    public static string[] FirstSettings => ["Security:CreateAdmin=true", $"Security:AdminPassword={Password}"];
 
     /// <summary>The settings that give another server a link to this one.</summary>
     public string[] LinkSettings(string name) =>
@@ -93,7 +92,7 @@ public sealed class RunningServer : IAsyncDisposable
         {
             ["STREAMHOUSE_ADDR"] = (string)Endpoints["grpc"]!, ["XDG_CONFIG_HOME"] = Path.Combine(Folder, "contexts"),
         };
-        if (Features.Logins)
+        if (Features.HasFlag(Features.Logins))
         {
             (environment["STREAMHOUSE_USER"], environment["STREAMHOUSE_PASSWORD"]) = ("admin", Password);
         }
@@ -123,7 +122,7 @@ public sealed class RunningServer : IAsyncDisposable
     {
         ClientConfig config = new() { BootstrapServers = (string)Endpoints["kafka"]!, ClientId = "recorder" };
         config.Set("log_level", "0");
-        if (Features.Logins)
+        if (Features.HasFlag(Features.Logins))
         {
             (config.SecurityProtocol, config.SaslMechanism) = (SecurityProtocol.SaslPlaintext, SaslMechanism.ScramSha512);
             (config.SaslUsername, config.SaslPassword) = (user, Password);

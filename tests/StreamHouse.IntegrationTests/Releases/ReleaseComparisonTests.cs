@@ -91,6 +91,27 @@ public sealed class ReleaseComparisonTests
         baseline.FindBreaks("api", ["B"]).ShouldBe(["gone: C", "gone: New.A", "api.accepted.txt excuses nothing with: ^B$"]);
     }
 
+    [Fact]
+    public void A_break_needs_its_line_in_the_changelog_of_the_next_release()
+    {
+        const string Changelog =
+            """
+            ## 2.0
+            Not released yet.
+            ### Changed names
+            - `Old:Limit` is gone. Set `New:Limit`.
+            - `Idle` is gone.
+            ### Added
+            - `Other`
+            ## 1.0
+            ### Changed names
+            - `Other` is gone.
+            """;
+
+        AnnouncedBreaks.Compare(Changelog, ["gone: Old:Limit accepts *", "gone: New:Limit accepts *", "gone: Other"])
+            .ShouldBe(["gone: New:Limit accepts *", "gone: Other", "CHANGELOG.md excuses nothing with: Idle"]);
+    }
+
     private static IReadOnlyList<string> BreaksOfCall(string before, string after) =>
         Comparison.FindBreaks(CallOf(Call), CallOf(Call.Replace(before, after, StringComparison.Ordinal)));
 

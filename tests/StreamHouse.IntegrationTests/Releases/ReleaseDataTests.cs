@@ -13,9 +13,9 @@ public sealed class ReleaseDataTests(S3Gateway gateway)
 {
     public static TheoryData<string> Releases => [.. Versions.Released];
 
-    public static TheoryData<string> ReleasesWithFleets => [.. Versions.Released.Where(release => Versions.BaselineOf(release).Features.Fleets)];
+    public static TheoryData<string> ReleasesWithFleets => ReleasesWith(Features.Fleets);
 
-    public static TheoryData<string> ReleasesWithClusters => [.. Versions.Released.Where(release => Versions.BaselineOf(release).Features.Clusters)];
+    public static TheoryData<string> ReleasesWithClusters => ReleasesWith(Features.Clusters);
 
     [Theory]
     [MemberData(nameof(ReleasesWithClusters))]
@@ -37,13 +37,16 @@ public sealed class ReleaseDataTests(S3Gateway gateway)
         await CheckAsync(release, new FleetStorage(url, s3.Endpoint, s3.Bucket));
     }
 
+    private static TheoryData<string> ReleasesWith(Features feature) =>
+        [.. Versions.Released.Where(release => Versions.BaselineOf(release).Features.HasFlag(feature))];
+
     private static async Task CheckAsync(string release, IStorage storage)
     {
         Baseline baseline = Versions.BaselineOf(release);
         string contents = $"{storage.Name}.contents";
         using TemporaryFolder folder = new();
         await storage.LoadAsync(baseline, folder.Path);
-        if (baseline.Features.Checkpoints && storage is FleetStorage fleet)
+        if (baseline.Features.HasFlag(Features.Checkpoints) && storage is FleetStorage fleet)
         {
             // Read the release's checkpoint now, because a server deletes old ones.
             CommandResult drill = await fleet.DrillAsync(Versions.Today);
@@ -55,11 +58,11 @@ public sealed class ReleaseDataTests(S3Gateway gateway)
         {
             await using RunningServer server = await storage.StartAsync(
                 Versions.Today, baseline.Features, folder.Path,
-                [.. DataReader.Settings, .. DataReader.RegionSettings(baseline.Features), "Registry:AlwaysSendsAllFields=true"]);
+                [.. DataReader.Settings, DataReader.Region, "Registry:AlwaysSendsAllFields=true"]);
             baseline.FindBreaks(contents, await DataReader.ReadAsync(server))
                 .ShouldBeKept($"tests/releases/{release}/{contents}.txt at start {start}");
             await DataReader.AppendEverywhereAsync(server);
-            if (baseline.Features.Regions)
+            if (baseline.Features.HasFlag(Features.Regions))
             {
                 (await DataReader.IncrementCounterAsync(server)).ShouldBe(520 + start);
             }

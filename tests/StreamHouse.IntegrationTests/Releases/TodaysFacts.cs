@@ -16,13 +16,13 @@ namespace StreamHouse.IntegrationTests.Releases;
 /// <summary>Reads the facts of a baseline from today's programs. Each program runs once, when a test first needs it.</summary>
 public sealed class TodaysFacts
 {
-    private readonly Lazy<Task<ProbeResults>> _probed = new(() => Probes.RunAsync(Versions.Today, Features.All));
+    private readonly Lazy<Task<ProbeResults>> _probed = new(() => Probes.RunAsync(Versions.Today));
     private readonly Lazy<Task<IReadOnlyList<string>>> _commands = new(() => CommandLines.ReadAsync(Versions.Today));
     private readonly Lazy<Task<CommandResult>> _settings = new(() => Command.RunAsync(Versions.Today.Server, ["--settings"]));
     private readonly Lazy<Task<IReadOnlyList<string>>> _protos = new(() => Protos.ReadAsync(GuidePages.Root));
     private readonly Lazy<string[]> _api = new(() => [.. PublicApi.Read([.. Libraries, AspirePackage("Client"), AspirePackage("Hosting")])]);
 
-    public static IReadOnlyList<MetadataReference> Libraries { get; } = Assemblies.In(AppContext.BaseDirectory);
+    private static IReadOnlyList<MetadataReference> Libraries { get; } = Assemblies.In(AppContext.BaseDirectory);
 
     public Task<ProbeResults> Probed => _probed.Value;
 

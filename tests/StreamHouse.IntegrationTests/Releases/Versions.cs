@@ -15,6 +15,9 @@ internal static class Versions
     public static IReadOnlyList<string> Released { get; } =
         [.. Directory.EnumerateDirectories(Folder).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal)];
 
+    /// <summary>The latest release. Only its folder has a snapshot of the interfaces and of the calls between servers.</summary>
+    public static Baseline Latest { get; } = BaselineOf(Released[^1]);
+
     public static Programs Today { get; } = new(ServerProcess.Executable, async (args, input, environment) =>
     {
         CliRun run = await CliRun.RunWithAsync(environment.GetValueOrDefault, Encoding.UTF8.GetBytes(input), args, CancellationToken.None);

@@ -47,7 +47,7 @@ public sealed partial class MetricsDocumentationTests
     }
 
     [Fact]
-    public void The_guide_lists_the_labels_of_all_releases()
+    public void The_guide_lists_the_labels_of_the_latest_release()
     {
         string[] released =
         [
