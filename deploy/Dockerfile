@@ -1,6 +1,6 @@
 # Two images with the same programs. Build them in the root of the repository (docs/operate/deployment.md):
-#   docker build -f deploy/Dockerfile --target streamhouse -t streamhouse:0.6.0 .
-#   docker build -f deploy/Dockerfile --target streamhouse-agent -t streamhouse-agent:0.6.0 .
+#   docker build -f deploy/Dockerfile --target streamhouse -t streamhouse:0.7.0 .
+#   docker build -f deploy/Dockerfile --target streamhouse-agent -t streamhouse-agent:0.7.0 .
 
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 WORKDIR /source

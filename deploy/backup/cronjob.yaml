@@ -30,7 +30,7 @@ spec:
               command: [streamctl, backup, create, --to, $(BACKUP_TO)]
               env:
                 - { name: STREAMHOUSE_ADDR, value: "http://streamhouse:50051" }
-              image: registry.example.org/streamhouse:0.6.0
+              image: registry.example.org/streamhouse:0.7.0
               envFrom: [{ secretRef: { name: "streamhouse-backup" } }]
               resources:
                 limits:
@@ -46,7 +46,7 @@ spec:
                 - { name: tmp, mountPath: /tmp }
             - name: drill
               command: [streamctl, cluster, drill, --from, $(BACKUP_TO)]
-              image: registry.example.org/streamhouse:0.6.0
+              image: registry.example.org/streamhouse:0.7.0
               envFrom: [{ secretRef: { name: "streamhouse-backup" } }]
               resources:
                 limits:
@@ -64,7 +64,7 @@ spec:
           containers:
             - name: prune
               command: [streamctl, backup, prune, --from, $(BACKUP_TO), --keep, $(BACKUP_KEEP)]
-              image: registry.example.org/streamhouse:0.6.0
+              image: registry.example.org/streamhouse:0.7.0
               envFrom: [{ secretRef: { name: "streamhouse-backup" } }]
               resources:
                 limits:

@@ -5,5 +5,5 @@ namespace: streamhouse
 # Add cold.yaml for cold servers (docs/operate/cold-servers.md).
 resources: [shared.yaml, agent.yaml, api.yaml]
 images:
-  - { name: streamhouse, newName: registry.example.org/streamhouse, newTag: 0.6.0 }
-  - { name: streamhouse-agent, newName: registry.example.org/streamhouse-agent, newTag: 0.6.0 }
+  - { name: streamhouse, newName: registry.example.org/streamhouse, newTag: 0.7.0 }
+  - { name: streamhouse-agent, newName: registry.example.org/streamhouse-agent, newTag: 0.7.0 }

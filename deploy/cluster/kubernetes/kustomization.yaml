@@ -4,4 +4,4 @@ kind: Kustomization
 namespace: streamhouse
 resources: [settings.yaml, services.yaml, nodes.yaml]
 images:
-  - { name: streamhouse, newName: registry.example.org/streamhouse, newTag: 0.6.0 }
+  - { name: streamhouse, newName: registry.example.org/streamhouse, newTag: 0.7.0 }
