@@ -2,7 +2,7 @@ namespace StreamHouse.Client;
 
 /// <summary>
 /// Settings of a queue's handler. Those from <see cref="DeliveriesMax"/> to <see cref="DeadLetterTopic"/> are stored for the whole group. A value
-/// replaces the group's at each start. Null keeps the group's, and stores the default if there is none.
+/// replaces the group's at each start. Null keeps the group's value, or the server's default.
 /// </summary>
 public sealed class QueueHandlerOptions
 {

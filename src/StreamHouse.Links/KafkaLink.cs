@@ -120,6 +120,9 @@ internal sealed class KafkaLink : IRemoteLog, IDisposable
     public async Task<IReadOnlyList<RemoteCommit>?> ReadQueueStartsAsync(string group, CancellationToken ct) =>
         await AskCoordinatorAsync(group, c => c.ReadQueueStartsAsync(group, ct), ct);
 
+    public Task<IReadOnlyDictionary<string, string>> ReadGroupSettingsAsync(string group, CancellationToken ct) =>
+        AskAnyAsync(c => c.ReadGroupSettingsAsync(group, ct), ct);
+
     public Task CommitAsync(string group, IReadOnlyList<RemoteCommit> commits, CancellationToken ct) => commits.Count == 0
         ? Task.CompletedTask
         : AskCoordinatorAsync(group, async c => (await c.CommitAsync(group, [.. commits.Reverse().DistinctBy(x => x.Partition)], ct), true), ct);

@@ -23,6 +23,10 @@ internal sealed class SettingsKeeper(ISettingStore store, ClusterFollower? clust
     /// <summary>The settings as last read.</summary>
     public ClusterSettings Current => cluster?.View.Settings ?? _own;
 
+    // Before version 0.7, a server knows only Kafka's defaults of queues.
+    private bool HasOlderServers => cluster is not null
+        && cluster.View.Nodes.Any(static n => Version.TryParse(n.Session.Version, out Version? version) && version is { Major: 0, Minor: < 7 });
+
     /// <summary>Reads the settings.</summary>
     public async Task ReadAsync(CancellationToken ct)
     {
@@ -61,20 +65,32 @@ internal sealed class SettingsKeeper(ISettingStore store, ClusterFollower? clust
         try
         {
             GroupSettings present = Current.Groups;
-            int added = changes.Sum(c => (c.Value is null ? 0 : 1) - (present.Of(group).ContainsKey(c.Key) ? 1 : 0));
-            if (added > 0 && present.Count + added > GroupSettings.ValuesMax)
-            {
-                throw new BrokerException(
-                    BrokerErrorCode.InvalidConfig,
-                    $"All groups together can have {GroupSettings.ValuesMax} settings. Delete those of unused groups.");
-            }
-            Dictionary<string, string?> rows = GroupSettings.ToRows(group, changes);
+            Dictionary<string, string?> all = QueueDefaults.Complete(group, present.RowsOf(group), changes, HasOlderServers);
+            RequireRoom(present, group, all);
+            Dictionary<string, string?> rows = GroupSettings.ToRows(group, all);
             await store.ChangeSettingsAsync(cluster?.Scope.Qualify(rows) ?? rows, ct);
             await ReadAsync(CancellationToken.None);
         }
         finally
         {
             _groupChanges.Leave();
+        }
+    }
+
+    private static void RequireRoom(GroupSettings present, string group, Dictionary<string, string?> changes)
+    {
+        IReadOnlyDictionary<string, string> values = present.Of(group);
+        int added = changes.Where(c => c.Key != QueueDefaults.MarkName).Sum(c => (c.Value is null ? 0 : 1) - (values.ContainsKey(c.Key) ? 1 : 0));
+        if (added > 0 && present.Count + added > GroupSettings.ValuesMax)
+        {
+            throw new BrokerException(
+                BrokerErrorCode.InvalidConfig, $"All groups together can have {GroupSettings.ValuesMax} settings. Delete those of unused groups.");
+        }
+
+        bool addsMark = changes.GetValueOrDefault(QueueDefaults.MarkName) is not null && !present.RowsOf(group).ContainsKey(QueueDefaults.MarkName);
+        if (addsMark && present.Marks >= GroupSettings.MarksMax)
+        {
+            throw new BrokerException(BrokerErrorCode.InvalidConfig, $"At most {GroupSettings.MarksMax} groups can have queues. Delete unused ones.");
         }
     }
 

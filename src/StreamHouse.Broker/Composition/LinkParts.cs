@@ -21,6 +21,7 @@ internal sealed class LinkParts
             core.Ports, core.Options.Regions, core.Catalog, core.Buffers, core.Loops, parts.AgentGroup ?? "", core.Logger<LinkKeeper>())
         {
             Probe = new(core.Tiered, new(core.Ports.Metadata, core.Barrier), core.Buffers, core.Options.DecompressedBatchBytesMax, core.Ports.Clock),
+            Cluster = parts.Cluster,
             KnowsQueues = () => parts.Follower?.View.Nodes.All(static n => n.Session.KnowsQueues) != false,
             ListQueuesAsync = new QueueRows(core.Ports.Metadata, parts.Cluster).ListAsync,
             FollowQueuesAsync = followQueues,

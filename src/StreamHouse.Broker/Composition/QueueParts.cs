@@ -29,7 +29,7 @@ internal sealed class QueueParts : IAsyncDisposable
         QueueReader reader = new(parts.Led, new DecodedBatches(core.Options.DecompressedBatchBytesMax), _stop.Token);
         Leader = new QueueLeader(services, queues, committer, reader, parts.Led, core.Buffers);
         QueueRoutes routes = new(services, queues, Leader, core.Leadership, ports.PeerCalls);
-        DeadLetters letters = new(services, routes, reader, ports.MayCopyRecords);
+        DeadLetters letters = new(services, routes, reader, new LetterTopics(services, parts.Topics), ports.MayCopyRecords);
         Keeper = new QueueKeeper(services, queues, reader.Decoded, gauges);
         queues.HasRejected += letters.Start;
         queues.Loaded += letters.Start;

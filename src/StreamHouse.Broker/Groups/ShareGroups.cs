@@ -252,7 +252,7 @@ internal sealed class ShareGroups(
         }
     }
 
-    private QueueRules RulesOf(ShareGroup group) => new(space.Settings().Of(group.Name));
+    private QueueRules RulesOf(ShareGroup group) => QueueRules.Of(space.Settings(), group.Name);
 
     private ShareGroup? Find(string name)
     {

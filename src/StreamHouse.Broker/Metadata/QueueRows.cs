@@ -9,5 +9,5 @@ internal sealed class QueueRows(IQueueStore store, ICluster cluster)
     public Task<IReadOnlyList<QueueRow>> ListAsync(CancellationToken ct) =>
         cluster.Settings.QueueResets is null ? Task.FromResult<IReadOnlyList<QueueRow>>([]) : store.ListQueuesAsync(null, null, ct);
 
-    public QueueRules RulesOf(QueueRow row) => new(cluster.Settings.Groups.Of(GroupName.WithoutPrefix(row.Group)));
+    public QueueRules RulesOf(QueueRow row) => QueueRules.Of(cluster.Settings.Groups, GroupName.WithoutPrefix(row.Group));
 }

@@ -113,6 +113,7 @@ internal sealed partial class TopicAdmin(
         {
             List<ReplicaSet>? placed = PlanBranch(topic, replaced, factor);
             await (replaced is null ? FinishAsync() : RemoveAsync(Require(replaced.Id), FinishAsync));
+            await ReadOwnSettingsAsync();
             await _sync.OpenAsync(topic);
             return topic;
 
@@ -148,7 +149,14 @@ internal sealed partial class TopicAdmin(
             : RunAsync(ct);
 
         Task RunAsync(CancellationToken waiting) =>
-            AnswerAsync(ChangeAsync(() => RemoveAsync(Require(topic), () => metadata.DeleteTopicAsync(topic, CancellationToken.None))), waiting);
+            AnswerAsync(ChangeAsync(RemoveWithQueuesAsync), waiting);
+
+        async Task<bool> RemoveWithQueuesAsync()
+        {
+            await RemoveAsync(Require(topic), () => metadata.DeleteTopicAsync(topic, CancellationToken.None));
+            await ReadOwnSettingsAsync();
+            return true;
+        }
     }
 
     public Task<TopicDescription> SetConfigAsync(TopicId topic, TopicConfig config, CancellationToken ct) =>
@@ -322,10 +330,15 @@ internal sealed partial class TopicAdmin(
         }
     }
 
+    // The settings of queues come and go with their topics. In a cluster, the view has both.
+    private Task ReadOwnSettingsAsync() =>
+        cluster is null && settings.Current.QueueResets is not null ? settings.ReadAsync(CancellationToken.None) : Task.CompletedTask;
+
     private async Task CatchUpIfUnsureAsync(CancellationToken ct)
     {
         if (_isUnsure)
         {
+            await ReadOwnSettingsAsync();
             await _sync.CatchUpAsync(ct);
             _isUnsure = false;
         }

@@ -8,21 +8,9 @@ namespace StreamHouse.Client.Handlers;
 /// <summary>The queue that a program's handlers of one topic and group ask for.</summary>
 internal sealed class QueuePlan(string topic, string group)
 {
-    private const string BackoffName = "streamhouse.retry.backoff.ms", DelayMaxName = "streamhouse.delay.max.ms";
     private const string DeadLettersName = "errors.deadletterqueue.topic.name";
 
-    private readonly CreateQueueRequest _request = new()
-    {
-        Topic = topic,
-        Group = group,
-        Defaults =
-        {
-            [BackoffName] = "1s",
-            [DelayMaxName] = "30d",
-            [DeadLettersName] = DeadLetters.NameAfter(group),
-            ["errors.deadletterqueue.copy.record.enable"] = "true",
-        },
-    };
+    private readonly CreateQueueRequest _request = new() { Topic = topic, Group = group };
 
     public HandlerSet Handlers { get; } = new(topic, group);
 
@@ -44,9 +32,9 @@ internal sealed class QueuePlan(string topic, string group)
         Handlers.Add<T>(handler, own);
         LockDuration = Within(options.LockDuration, TimeSpan.FromSeconds(1), TimeSpan.FromHours(1)) ?? LockDuration;
         Set("share.delivery.count.limit", Within(options.DeliveriesMax, 2, 10));
-        Set(BackoffName, (long?)Within(options.Backoff, TimeSpan.Zero, TimeSpan.FromDays(1))?.TotalMilliseconds);
+        Set("streamhouse.retry.backoff.ms", (long?)Within(options.Backoff, TimeSpan.Zero, TimeSpan.FromDays(1))?.TotalMilliseconds);
         Set("streamhouse.retry.backoff.max.ms", (long?)Within(options.BackoffMax, TimeSpan.Zero, TimeSpan.FromDays(1))?.TotalMilliseconds);
-        Set(DelayMaxName, (long?)Within(options.DelayMax, TimeSpan.Zero, TimeSpan.FromDays(366))?.TotalMilliseconds);
+        Set("streamhouse.delay.max.ms", (long?)Within(options.DelayMax, TimeSpan.Zero, TimeSpan.FromDays(366))?.TotalMilliseconds);
         Set("streamhouse.order", options.OrderByKey switch { true => "key", false => "none", null => null });
         Set(DeadLettersName, options.DeadLetterTopic);
     }
@@ -55,20 +43,37 @@ internal sealed class QueuePlan(string topic, string group)
     public async Task<IReadOnlyList<string>> CreateAsync(StreamHouseClient client, CancellationToken ct)
     {
         QueueInfo queue = await client.Queues.CreateAsync(_request, ct).OffContext();
-        // The server warns about a missing topic.
-        if (queue.Warnings.Count == 0 || queue.Settings.GetValueOrDefault(DeadLettersName) is not { Length: > 0 } letters)
+        if (queue.Settings.GetValueOrDefault(DeadLettersName) is not { Length: > 0 } letters)
         {
             return queue.Warnings;
         }
         try
         {
+            // The server would create the default topic only for the first letter, but a program may read it from the start.
+            if (await ExistsAsync(client, letters, ct).OffContext())
+            {
+                return queue.Warnings;
+            }
             await DeadLetters.CreateTopicAsync(client, letters, topic, new() { ["errors.deadletterqueue.group.enable"] = "true" }, ct).OffContext();
             return (await client.Queues.DescribeAsync(topic, group, ct).OffContext()).Warnings;
         }
         catch (StreamHouseException e) when (!e.IsRetriable)
         {
-            // The queue works without the topic, and loses nothing.
-            return [.. queue.Warnings, e.Message];
+            // The queue works without the topic, and loses nothing. The server warns if it will not create the topic itself.
+            return queue.Warnings.Count == 0 ? [] : [.. queue.Warnings, e.Message];
+        }
+    }
+
+    private static async Task<bool> ExistsAsync(StreamHouseClient client, string name, CancellationToken ct)
+    {
+        try
+        {
+            await client.Admin.GetTopicAsync(name, ct).OffContext();
+            return true;
+        }
+        catch (StreamHouseException e) when (e.Code == StreamHouseErrorCode.UnknownTopic)
+        {
+            return false;
         }
     }
 

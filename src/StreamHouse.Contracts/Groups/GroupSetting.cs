@@ -7,7 +7,7 @@ namespace StreamHouse.Contracts.Groups;
 /// <summary>A setting that a group can have.</summary>
 /// <param name="Name">Kafka's name.</param>
 /// <param name="Type">Its type.</param>
-/// <param name="Default">Its value in a group that has not set it.</param>
+/// <param name="Default">Its value in a group that has not set it, unless <see cref="QueueDefaults"/> has another.</param>
 /// <param name="Accepts">Describes the valid values.</param>
 /// <param name="Normalize">Returns a value as it is stored. Null if it is invalid.</param>
 public sealed partial record GroupSetting(string Name, TopicSettingKind Type, string Default, string Accepts, Func<string, string?> Normalize)

@@ -24,6 +24,9 @@ public sealed class GroupSettings
     /// <summary>The most values of all groups together. Every server reads all of them after each change of the cluster.</summary>
     public const int ValuesMax = 5000;
 
+    /// <summary>The most groups with a <see cref="QueueDefaults.MarkName"/>, which does not count as a value.</summary>
+    public const int MarksMax = 20_000;
+
     private const string RowPrefix = "group setting ";
 
     private readonly ImmutableDictionary<string, ImmutableDictionary<string, string>> _byGroup;
@@ -34,13 +37,22 @@ public sealed class GroupSettings
     public static GroupSettings None { get; } = new(ImmutableDictionary<string, ImmutableDictionary<string, string>>.Empty);
 
     /// <summary>The groups that have a setting, in order.</summary>
-    public IEnumerable<string> Groups => _byGroup.Keys.Order(StringComparer.Ordinal);
+    public IEnumerable<string> Groups => _byGroup.Keys.Where(group => Of(group).Count > 0).Order(StringComparer.Ordinal);
 
     /// <summary>The number of values of all groups.</summary>
-    internal int Count => _byGroup.Values.Sum(values => values.Count);
+    internal int Count => _byGroup.Values.Sum(values => values.Count) - Marks;
+
+    /// <summary>The number of groups with a mark.</summary>
+    internal int Marks => _byGroup.Values.Count(values => values.ContainsKey(QueueDefaults.MarkName));
 
     /// <summary>Returns a group's values by name. Settings that are not set are missing.</summary>
-    public IReadOnlyDictionary<string, string> Of(string group) =>
+    public IReadOnlyDictionary<string, string> Of(string group) => RowsOf(group).Remove(QueueDefaults.MarkName);
+
+    /// <summary>Returns the value in force of each queue setting of a group.</summary>
+    public IReadOnlyDictionary<string, string> OfQueues(string group) => QueueDefaults.Fill(group, RowsOf(group));
+
+    /// <summary>Returns a group's values with its mark.</summary>
+    public ImmutableDictionary<string, string> RowsOf(string group) =>
         _byGroup.TryGetValue(group, out ImmutableDictionary<string, string>? values) ? values : ImmutableDictionary<string, string>.Empty;
 
     /// <summary>Returns a setting that counts milliseconds. Null if it is not set.</summary>

@@ -4,7 +4,7 @@ using StreamHouse.Contracts.Partitions;
 
 namespace StreamHouse.Contracts.Groups;
 
-/// <summary>The settings of a group that govern its queues, read from the values of <see cref="GroupSettings.Of"/>. Immutable.</summary>
+/// <summary>The settings of a group that govern its queues, read from the values of <see cref="GroupSettings.OfQueues"/>. Immutable.</summary>
 public sealed class QueueRules(IReadOnlyDictionary<string, string> values)
 {
     /// <summary>Where a new queue begins.</summary>
@@ -101,21 +101,12 @@ public sealed class QueueRules(IReadOnlyDictionary<string, string> values)
     /// <summary>The longest wait that a release can name.</summary>
     public TimeSpan ReleaseDelayMax => TimeSpan.FromMilliseconds(Math.Max(DelayMaxMs, TimeSpan.MillisecondsPerDay));
 
-    // Settings that are known to have these values. They save each request a search for its group.
-    private GroupSettings? Source { get; set; }
+    // The settings that these rules come from. They save each request a search for its group.
+    private GroupSettings? Source { get; init; }
 
     /// <summary>Returns a group's rules. It reuses that group's known ones if the settings are the same.</summary>
-    public static QueueRules Of(GroupSettings settings, string group, QueueRules? known)
-    {
-        if (known is not null && ReferenceEquals(settings, known.Source))
-        {
-            return known;
-        }
-
-        QueueRules rules = settings.Of(group) is var present && ReferenceEquals(present, known?.Values) ? known : new QueueRules(present);
-        rules.Source = settings;
-        return rules;
-    }
+    public static QueueRules Of(GroupSettings settings, string group, QueueRules? known = null) =>
+        known is not null && ReferenceEquals(settings, known.Source) ? known : new QueueRules(settings.OfQueues(group)) { Source = settings };
 
     /// <summary>The wait in ms after a record's delivery with this number has failed.</summary>
     public long BackoffAfter(int deliveries) => Math.Max(BackoffMs, Math.Min(BackoffMaxMs, BackoffMs << Math.Clamp(deliveries - 1, 0, 30)));

@@ -24,7 +24,7 @@ public interface IQueues
     /// </exception>
     Task<bool> CreateAsync(string group, TopicId topic, CancellationToken ct);
 
-    /// <summary>Like <see cref="CreateAsync"/>, but the group must still have values for these settings. A deletion may have removed them.</summary>
+    /// <summary>Like <see cref="CreateAsync"/>, but the group must still have these rows of settings. A deletion may have removed them.</summary>
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.Overloaded"/> if one is missing.</exception>
     Task<bool> CreateWithAsync(string group, TopicId topic, IReadOnlyList<string> settings, CancellationToken ct);
 
@@ -44,7 +44,8 @@ public interface IQueues
     /// <summary>Like <see cref="ResetAsync"/>, but a missing queue is refused with <see cref="BrokerErrorCode.UnknownQueue"/>.</summary>
     Task ResetExistingAsync(string group, TopicId topic, IReadOnlyDictionary<int, long> offsets, CancellationToken ct);
 
-    /// <summary>Deletes a group's queue of one topic. Without a topic, it deletes the group with all its queues. The settings stay.</summary>
+    /// <summary>Deletes a group's queue of one topic. Without a topic, it deletes the group with all its queues.</summary>
+    /// <remarks>A deleted group takes its queue settings along, unless it has Kafka's defaults. Kafka keeps them.</remarks>
     /// <exception cref="BrokerException">
     /// <see cref="BrokerErrorCode.GroupNotEmpty"/>, <see cref="BrokerErrorCode.GroupNotFound"/> or <see cref="BrokerErrorCode.UnknownQueue"/>.
     /// </exception>

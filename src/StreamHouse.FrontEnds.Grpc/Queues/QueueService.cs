@@ -52,7 +52,7 @@ internal sealed class QueueService(IBroker broker, ConsumeOptions options, Respo
         http.Response.RegisterForDispose(memory.Hold(2 * bytes, http));
         response.Results.Add(QueueMessages.Of(results));
         response.WaitedMs = (long)waited.TotalMilliseconds;
-        response.Renews = new QueueRules(broker.Cluster.Settings.Groups.Of(request.Group)).Renews;
+        response.Renews = broker.Cluster.Settings.Groups.Of(request.Group).GetValueOrDefault(QueueRules.RenewsName) != "false";
         response.TopicId = TopicLookup.BytesOf(topic.Id);
         return response;
 

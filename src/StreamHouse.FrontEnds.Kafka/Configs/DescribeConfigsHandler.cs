@@ -39,6 +39,11 @@ internal sealed class DescribeConfigsHandler(IBroker broker, KafkaOptions option
             return new DescribeConfigsResponse { Results = [await AnswerSchemasAsync(only.ResourceName, request, call)] };
         }
         await ConfigResource.LearnAsync(broker, request.Resources.Select(r => (r.ResourceType, r.ResourceName)));
+        if (call.ClientId == LinkFacts.ClientId && request.Resources is [{ ResourceType: ConfigResource.Group }])
+        {
+            // Another server may just have changed them, and a promotion reads them for the last time.
+            await broker.Cluster.ReadAsync(isFresh: true);
+        }
         List<DescribeConfigsResponse.Result> results = [];
         HashSet<(sbyte, string)> described = [];
         int repeated = 0;
@@ -114,7 +119,7 @@ internal sealed class DescribeConfigsHandler(IBroker broker, KafkaOptions option
         IEnumerable<SettingInfo> all = asked.ResourceType switch
         {
             ConfigResource.Broker => OfBroker(asked.ResourceName, options.BrokerIdFor(call.Client, broker.Cluster)),
-            ConfigResource.Group => _groups.Describe(asked.ResourceName),
+            ConfigResource.Group => _groups.Describe(asked.ResourceName, isForLink: call.ClientId == LinkFacts.ClientId),
             _ => KafkaTopicConfig.Describe(
                 ConfigResource.RequireTopic(broker, asked.ResourceType, asked.ResourceName), broker.TopicAdmin.DurabilityDefault),
         };

@@ -101,4 +101,21 @@ internal static class GroupQuestions
             static (t, p) => new RemoteCommit(new(t.TopicName, p.PartitionIndex), p.StartOffset, null));
         return (found.ErrorCode, [.. starts.DistinctBy(static start => start.Partition)]);
     }
+
+    /// <summary>See <see cref="IRemoteLog.ReadGroupSettingsAsync"/>.</summary>
+    public static async Task<IReadOnlyDictionary<string, string>> ReadGroupSettingsAsync(
+        this SourceConnection connection, string group, CancellationToken ct)
+    {
+        const sbyte GroupResource = 32, SetForGroup = 8;
+        DescribeConfigsResponse response = await connection.CallAsync<DescribeConfigsRequest, DescribeConfigsResponse>(
+            new() { Resources = [new() { ResourceType = GroupResource, ResourceName = group }] }, ct);
+        if (response.Results is not [{ } result] || result.ResourceName != group)
+        {
+            throw connection.Channel.Nonsense("It describes another group.");
+        }
+        return result.ErrorCode != KafkaErrorCode.None
+            ? throw connection.Refusal(result.ErrorCode, result.ErrorMessage)
+            : result.Configs.Where(static s => s is { ConfigSource: SetForGroup, Value: not null }).DistinctBy(static s => s.Name)
+                .ToDictionary(static s => s.Name, static s => s.Value!);
+    }
 }

@@ -42,12 +42,9 @@ internal sealed class CheckedQueues(IBroker broker, Caller caller)
         RequireAsync(RightTo.DescribeQueue, group, RightTo.DescribeQueueOfTopic, topic, ct);
 
     /// <summary>The queue settings that are in force for a group. Empty if the caller may not see them.</summary>
-    public SortedDictionary<string, string> SettingsOf(string group)
-    {
-        IReadOnlyDictionary<string, string> values = broker.Cluster.Settings.Groups.Of(group);
-        IEnumerable<GroupSetting> shown = caller.May(RightTo.DescribeGroupSettings, group) ? GroupSetting.OfQueues.Values : [];
-        return new(shown.ToDictionary(s => s.Name, s => values.GetValueOrDefault(s.Name, s.Default)), StringComparer.Ordinal);
-    }
+    public SortedDictionary<string, string> SettingsOf(string group) => caller.May(RightTo.DescribeGroupSettings, group)
+        ? new(broker.Cluster.Settings.Groups.OfQueues(group).ToDictionary(), StringComparer.Ordinal)
+        : [];
 
     /// <summary>Resets an existing queue, or one partition, to a time in ms since 1970 or a <see cref="QueueStart"/>.</summary>
     public async Task ResetToTimeAsync(string group, TopicDescription topic, int? partition, long start, CancellationToken ct)

@@ -20,6 +20,7 @@ internal sealed class TopicRows : ITopicRows
             Array.ForEach(BranchSql.OfGroups, table => session.Execute($"DELETE FROM {table} WHERE topic_id <> @id", ("@id", topic.Id.Value)));
             session.Execute($"UPDATE group_offsets SET committed_at = {session.Dialect.Now}");
             LostTails.Cut(session);
+            QueueSettingSql.Pack(session, topic.Id);
         });
         Groups = database.Session.Query(
             "SELECT group_id FROM group_offsets UNION SELECT group_id FROM queue_partitions ORDER BY 1", static row => row.Text(0));
@@ -77,7 +78,7 @@ internal sealed class TopicRows : ITopicRows
             }
             return page.Table switch
             {
-                "cluster" or "transactional_ids" => page.ReadRows(),
+                "cluster" or "cluster_settings" or "transactional_ids" => page.ReadRows(),
                 _ when _id is null && BranchSql.OfGroups.Contains(page.Table) => page.ReadRows(),
                 "objects" when _objects.Count > 0 => page.ReadRows().Where(row => _objects.Remove(Guid.Parse((string)row[id]!))),
                 _ when _id is null || !page.MayContain(_id) => [],

@@ -74,6 +74,7 @@ internal static class BranchSql
         if (replaced is { } present)
         {
             TopicSql.Delete(session, present);
+            QueueSettingSql.Pack(session, present);
         }
         (string, object?) id = ("@id", topic.Id.Value), name = ("@name", topic.Name), version = ("@version", ClusterVersion.Raise(session));
         RequireHold(session, topic.Id);
@@ -91,6 +92,10 @@ internal static class BranchSql
         session.Execute("UPDATE topics SET name = @name, deleted_at = NULL, kept_in = NULL, changed = @version WHERE id = @id", name, version, id);
         session.Execute("DELETE FROM holds WHERE id = @id", id);
         QueueCopySql.AdoptBranch(session, topic.Id);
+        if (replaced is { } deleted)
+        {
+            QueueSettingSql.Release(session, deleted);
+        }
         return replicas is null || ReplicaSql.Place(session, topic.Id, topic.Partitions, replicas);
     }
 

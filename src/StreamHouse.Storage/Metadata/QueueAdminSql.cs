@@ -56,6 +56,7 @@ internal static class QueueAdminSql
         if (topic is null)
         {
             session.Execute("DELETE FROM queue_groups WHERE group_id = @group", ("@group", group));
+            QueueSettingSql.EndGroup(session, group);
         }
         else if (topics.Length == 0)
         {

@@ -65,10 +65,15 @@ internal static class QueueCopySql
             """,
             kept, ["@id", "@replaced", "@partition", "@min", "@max"],
             (k, values) => (values[0], values[1], values[2], values[3], values[4]) = (mirror.Value, replaced?.Value, k.Partition, k.Min, k.Max));
+        if (replaced is { } deleted)
+        {
+            QueueSettingSql.Release(session, deleted);
+        }
     }
 
     /// <summary>
-    /// Creates the groups of a branch's queues that were deleted since the checkpoint. A consumer group that has taken such an id keeps it.
+    /// Creates the groups of a branch's queues that were deleted since the checkpoint, with their settings. A consumer group that
+    /// has taken such an id keeps it.
     /// </summary>
     public static void AdoptBranch(SqlSession session, TopicId branch)
     {
@@ -77,6 +82,7 @@ internal static class QueueCopySql
             if (MayShare(session, group))
             {
                 QueueAdminSql.AddGroup(session, group);
+                QueueSettingSql.Unpack(session, group, branch);
                 Announce(session, branch);
             }
             else

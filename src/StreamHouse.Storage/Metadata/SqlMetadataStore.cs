@@ -181,7 +181,8 @@ public sealed partial class SqlMetadataStore : IMetadataStore, IOwnerStore, IAcc
         _sql.WriteAsync(s => TopicSql.AddPartitions(s, topic, partitions), ct);
 
     /// <inheritdoc/>
-    public Task DeleteTopicAsync(TopicId topic, CancellationToken ct) => _sql.FreeAsync(s => TopicSql.Delete(s, topic), ct);
+    public Task DeleteTopicAsync(TopicId topic, CancellationToken ct) =>
+        _sql.FreeAsync(s => TopicSql.Delete(s, topic) && QueueSettingSql.Release(s, topic), ct);
 
     /// <inheritdoc/>
     public async Task<IReadOnlyDictionary<string, string>> ReadSettingsAsync(CancellationToken ct) =>

@@ -69,6 +69,15 @@ internal sealed class SimRemoteLog(SimNetwork network, SimProcess process, SimRe
             ],
             ct);
 
+    public Task<IReadOnlyDictionary<string, string>> ReadGroupSettingsAsync(string group, CancellationToken ct) =>
+        Any().CallAsync<IReadOnlyDictionary<string, string>>(
+            async b =>
+            {
+                await b.Cluster.ReadAsync(isFresh: true);
+                return b.Cluster.Settings.Groups.RowsOf(group);
+            },
+            ct);
+
     public Task<IReadOnlyList<RemoteCommit>> ReadCommitsAsync(string group, IReadOnlyList<RemotePartition>? partitions, CancellationToken ct) =>
         Any().CallAsync<IReadOnlyList<RemoteCommit>>(
             async b =>

@@ -25,6 +25,7 @@ public sealed class QueueEndpointTests : HandlerRig
         (await SettleAsync("q/reject", [receipts[2]])).ShouldBe("ok");
         (await SettleAsync("q/renew", [receipts[3]], ""","lock":"1h" """)).ShouldBe("ok");
 
+        await Eventually.TrueAsync(async () => (await Client.Queues.DescribeAsync("orders", "q", Ct)).Counts.Rejected == 0);
         JsonNode queue = (await CallAsync("GET /v1/queues"))["queues"]![0]!;
         "ready held waiting rejected dead expired lag".Split(' ').Select(name => (int)queue[name]!).ShouldBe([1, 1, 1, 0, 1, 0, 3]);
         ((int)(await CallAsync("POST q/redrive"))["redriven"]!).ShouldBe(1);
@@ -91,7 +92,7 @@ public sealed class QueueEndpointTests : HandlerRig
         Server.Broker!.Cluster.Settings.Groups.Groups.ShouldBeEmpty();
         await Client.Admin.CommitGroupOffsetsAsync("a/b", [new("orders", 0, 0)], ct: Ct);
         (await CallAsync("""PUT a%2Fb {"settings":{"streamhouse.order":"key"}}""", 409))["detail"]!.ToString().ShouldContain("consumer group");
-        Server.Broker.Cluster.Settings.Groups.Groups.ShouldBeEmpty();
+        Server.Broker.Cluster.Settings.Groups.RowsOf("a/b").ShouldBeEmpty();
     }
 
     [Fact]

@@ -24,7 +24,7 @@ public sealed class QueueAdminRaceTests
         await Task.WhenAny(step.InterruptAsync(step.DeleteAsync, () => throw new MetadataUnavailableException("away, says the test")));
 
         bool hasQueue = (await step.ListAsync()).Count > 0;
-        (await step.ReadSettingsAsync()).Count.ShouldBe(hasQueue ? 3 : 0, step.Group);
+        (await step.ReadSettingsAsync()).Count.ShouldBe(hasQueue ? 2 : 0, step.Group);
         (await step.Engine.Store.FindGroupAsync(step.Group, Ct) is not null).ShouldBe(hasQueue, step.Group);
     });
 
@@ -114,12 +114,12 @@ public sealed class QueueAdminRaceTests
         public Task<IReadOnlyList<QueueStatus>> ListAsync() => Queues.ListAsync(Group, null, Ct);
 
         public async Task<IReadOnlyDictionary<string, string>> ReadSettingsAsync() =>
-            ClusterSettings.Read(await engine.Store.ReadSettingsAsync(Ct)).Groups.Of(Group);
+            ClusterSettings.Read(await engine.Store.ReadSettingsAsync(Ct)).Groups.RowsOf(Group);
 
         public async Task ExpectSecondAsync()
         {
             (await ListAsync()).Select(queue => (queue.Topic.Name, queue.Counts.Ready)).ShouldBe([("second", 1L)], Group);
-            string.Join(' ', (await ReadSettingsAsync()).Values.Order(StringComparer.Ordinal)).ShouldBe("earliest key read_committed", Group);
+            string.Join(' ', (await ReadSettingsAsync()).Values.Order(StringComparer.Ordinal)).ShouldBe("key server", Group);
         }
 
         /// <summary>Runs a rival as far as it gets while the change waits. It runs afterwards if the change has fewer steps.</summary>

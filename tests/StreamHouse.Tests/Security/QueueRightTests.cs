@@ -25,11 +25,31 @@ public sealed class QueueRightTests
         await admin.CreateAsync("t", "g", ordered, Ct);
         await alice.CreateAsync(new() { Topic = "t", Group = "g", Settings = { ordered }, Defaults = { ["streamhouse.delay.max.ms"] = "1" } }, Ct);
 
-        rig.Engine.Broker.Cluster.Settings.Groups.Of("g").Values.ShouldBe(["earliest", "read_committed", "key"], ignoreOrder: true);
+        rig.Engine.Broker.Cluster.Settings.Groups.Of("g").Values.ShouldBe(["key"]);
         await admin.CreateAsync("t", "hidden", ct: Ct);
         (await alice.ListAsync(ct: Ct)).Single().Group.ShouldBe("g");
         await rig.SetAclsAsync(OnGroup);
         (await alice.ListAsync(ct: Ct)).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task Reader_gets_schedules_and_dead_letters_without_further_rights()
+    {
+        await using SecuredRig rig = await SecuredRig.StartAsync();
+        await rig.Engine.CreateTopicAsync("t");
+        await rig.SetAclsAsync(OnTopic, OnGroup);
+        await using Producer producer = rig.ClientOf("admin").CreateProducer();
+        await producer.SendAsync("t", "k", "later", deliverAt: rig.Engine.Broker.Clock.GetUtcNow().AddHours(1));
+        await producer.SendAsync("t", "k", "now");
+        QueueClient alice = rig.ClientOf("alice").Queues;
+
+        (await alice.CreateAsync("t", "g", ct: Ct)).Warnings.ShouldBeEmpty();
+        ReceivedRecord due = (await alice.ReceiveAsync("t", "g", max: 10, lockDuration: TimeSpan.FromHours(1), ct: Ct)).ShouldHaveSingleItem();
+        await alice.RejectAsync("t", "g", [due.Receipt], Ct);
+
+        await Eventually.TrueAsync(async () => (await alice.DescribeAsync("t", "g", Ct)).Counts is { Dead: 1, Waiting: 1 });
+        (await rig.Engine.ReadAllAsync(rig.Engine.Broker.Topics.Find("g.dead-letters")!)).ShouldHaveSingleItem().ShouldContain("now");
+        rig.Engine.Broker.Cluster.Settings.Groups.Groups.ShouldBeEmpty();
     }
 
     [Fact]

@@ -5,6 +5,7 @@ using StreamHouse.Broker.Mirroring.Links;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
 
@@ -20,6 +21,8 @@ internal sealed record LinkServices(
     public TimeProvider Clock => Ports.Clock;
 
     public required LogProbe Probe { get; init; }
+
+    public required ICluster Cluster { get; init; }
 
     public LinkBook Book { get; } = new(Ports.Metadata, Loops.Latch);
 

@@ -27,6 +27,9 @@ internal sealed record OffsetSnapshot(
     /// <summary>Each mirror's <see cref="StoredMirror.SourceStart"/> before the offsets were read.</summary>
     public Dictionary<TopicId, string?> SourceStarts { get; init; } = [];
 
+    /// <summary>The settings of the queues among the offsets.</summary>
+    public List<SourceQueueSettings> QueueSettings { get; init; } = [];
+
     public bool HasQueues => Offsets.Exists(o => o.IsOfQueue);
 
     /// <summary>Leaves out the mirrors of a later snapshot.</summary>
@@ -102,7 +105,12 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
         List<CopiedOffset> known =
             [.. groups.Offsets.Where(o => ends.ContainsKey(o.Partition)).Select(o => o with { Offset = Math.Min(o.Offset, ends[o.Partition]) })];
         targets.RemoveAll(m => !awaited.Contains(m.Topic));
-        return Warn(new OffsetSnapshot(known, ends, groups.Problem, groups.Unread, []) { SourceStarts = starts }, groups, targets, topics, lacking);
+        OffsetSnapshot snapshot = new(known, ends, groups.Problem, groups.Unread, [])
+        {
+            SourceStarts = starts,
+            QueueSettings = await QueueSettingsCopier.ReadAsync(remote, known, ct),
+        };
+        return Warn(snapshot, groups, targets, topics, lacking);
 
         bool Counts((StoredMirror Mirror, MirrorStatus Status) one) => IsAwaited(one) && !slow.Contains(one.Mirror.Topic);
     }

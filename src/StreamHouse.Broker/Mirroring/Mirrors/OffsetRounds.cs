@@ -104,6 +104,7 @@ internal sealed class OffsetRounds(LinkServices services, GroupCopier groups)
 
         // A warning is stored before the offsets that it is about, and removed after those that end it.
         await WarnAsync(snapshot, hasLines: true, ct);
+        await QueueSettingsCopier.StoreAsync(services, snapshot, ct);
         await (snapshot.Offsets.Count > 0 ? services.Metadata.CopyOffsetsAsync(snapshot.Offsets, ct) : Task.CompletedTask);
         await (snapshot.HasQueues ? services.FollowQueuesAsync() : Task.CompletedTask);
         await WarnAsync(snapshot, hasLines: false, ct);

@@ -220,6 +220,7 @@ internal sealed class Promoter(
         }
         ILookup<TopicId, CopiedOffset> offsets = snapshot.Offsets.ToLookup(o => o.Partition.Topic);
         _pending = null;
+        await QueueSettingsCopier.StoreAsync(services, snapshot, ct);
 
         // The groups of a mirror that has stopped meanwhile were not read.
         foreach (StoredMirror[] some in promoted.Where(

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using StreamHouse.Broker.Queues.Leading;
 using StreamHouse.Broker.Queues.State;
+using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Queues.Serving;
@@ -10,6 +11,9 @@ namespace StreamHouse.Broker.Queues.Serving;
 internal sealed record DeadLetter(long Offset, int Deliveries, RejectCause Cause)
 {
     private const string Prefix = "__dlq.errors.";
+    private const string ScheduleHeader = "streamhouse.deliver-at";
+    private const string EarlierTopicsHeader = Prefix + "earlier.topics";
+    private const int EarlierTopicsMax = 16;
 
     public byte[]? Key { get; private init; }
 
@@ -19,25 +23,52 @@ internal sealed record DeadLetter(long Offset, int Deliveries, RejectCause Cause
 
     public bool IsCopy { get; private init; }
 
-    public DeadLetter WithoutCopy() => new(Offset, Deliveries, Cause);
+    /// <summary>If the record is a letter itself, the topics in which it has died before. Null until the record has been read.</summary>
+    public IReadOnlyList<string>? EarlierTopics { get; private init; }
 
+    public DeadLetter WithoutCopy() => this with { Key = null, Value = null, Headers = [], IsCopy = false };
+
+    /// <summary>The copy has its schedule under another name. Otherwise a queue on the letters would kill or delay it again.</summary>
     public DeadLetter WithCopyOf(in Record record)
     {
         List<RecordHeader> headers = [];
-        foreach (RecordHeaderView header in record.Headers)
+        List<string> earlier = [];
+        foreach (RecordHeaderView view in record.Headers)
         {
-            headers.Add(header.ToHeader());
+            RecordHeader header = view.ToHeader();
+            if (header.Key is Prefix + "topic" or EarlierTopicsHeader)
+            {
+                earlier.AddRange((header.ValueText ?? "").Split(',', EarlierTopicsMax).Where(name => name.Length is > 0 and <= TopicName.LengthMax));
+            }
+            else if (header.Key is ScheduleHeader or Prefix + "deliver-at")
+            {
+                headers.Add(header with { Key = Prefix + "deliver-at" });
+            }
+            else if (!header.Key.StartsWith(Prefix, StringComparison.Ordinal))
+            {
+                headers.Add(header);
+            }
         }
-        headers.RemoveAll(static header => header.Key.StartsWith(Prefix, StringComparison.Ordinal));
-        return this with { Key = record.Key.ToArray(), Value = record.Value.ToArray(), Headers = headers, IsCopy = true };
+        return this with
+        {
+            Key = record.Key.ToArray(),
+            Value = record.Value.ToArray(),
+            Headers = headers,
+            IsCopy = true,
+            EarlierTopics = [.. earlier.Distinct().Take(EarlierTopicsMax)],
+        };
     }
+
+    /// <summary>For a record in a topic of letters: whether its letter could close a circle. Without the record, nobody can rule that out.</summary>
+    public bool MayCircle(string target) => EarlierTopics is not { Count: < EarlierTopicsMax } earlier || earlier.Contains(target);
 
     public void AddTo(RecordBatchBuilder batch, QueuePartition queue, long timestamp, bool needsKey)
     {
+        RecordHeader[] trail = EarlierTopics is [_, ..] earlier ? [RecordHeader.FromText(EarlierTopicsHeader, string.Join(',', earlier))] : [];
         RecordHeader[] headers =
         [
             .. Headers, Header("topic", queue.Writer.Topic), Header("partition", queue.Writer.Partition.Partition), Header("offset", Offset),
-            Header("group", queue.Group), Header("delivery.count", Deliveries), Header("message", MessageOf(Cause)),
+            Header("group", queue.Group), Header("delivery.count", Deliveries), Header("message", MessageOf(Cause)), .. trail,
         ];
         batch.Add(timestamp, Key ?? (needsKey ? Encoding.UTF8.GetBytes($"{queue.Writer.Name}/{Offset}") : null), Value, headers);
     }

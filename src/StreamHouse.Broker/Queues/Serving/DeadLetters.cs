@@ -16,12 +16,13 @@ namespace StreamHouse.Broker.Queues.Serving;
 /// <param name="services">The server's parts.</param>
 /// <param name="routes">Reaches the target's leader.</param>
 /// <param name="reader">Reads the records to copy.</param>
+/// <param name="topics">Finds or creates the target.</param>
 /// <param name="mayCopy">Whether the second topic hides all that the first one masks.</param>
-internal sealed class DeadLetters(QueueServices services, QueueRoutes routes, QueueReader reader, Func<string, string, Task<bool>>? mayCopy)
+internal sealed class DeadLetters(
+    QueueServices services, QueueRoutes routes, QueueReader reader, LetterTopics topics, Func<string, string, Task<bool>>? mayCopy)
 {
     private const int LettersMax = 500;
     private const int CopiedBytesMax = 512 * 1024;
-    private const int BatchBytesMax = 16 << 20;
     private const int RoundsMax = 16;
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
@@ -29,13 +30,6 @@ internal sealed class DeadLetters(QueueServices services, QueueRoutes routes, Qu
     private readonly Lock _lock = new();
     private readonly HashSet<QueuePartition> _writing = [];
     private readonly AsyncGate _rounds = new(RoundsMax);
-
-    /// <summary>Says why a topic cannot take the letters of another. Null if it can.</summary>
-    public static string? FindObstacle(string name, TopicDescription? target, TopicId source) =>
-        target is null ? $"Topic '{name}' does not exist. Create it with {QueueRules.TakesDeadLettersName}=true."
-        : target.Id == source ? $"Topic '{name}' cannot take its own dead letters. Change {QueueRules.DeadLettersName}."
-        : target.Config[QueueRules.TakesDeadLettersName] != "true" ? $"Topic '{name}' needs {QueueRules.TakesDeadLettersName}=true."
-        : null;
 
     /// <summary>Writes a partition's letters in the background, unless that runs already.</summary>
     public void Start(QueuePartition queue)
@@ -99,24 +93,33 @@ internal sealed class DeadLetters(QueueServices services, QueueRoutes routes, Qu
             return failure.Message;
         }
         QueueRules rules = services.RulesOf(queue.Group);
-        if (rules.DeadLetters.Length == 0)
+        if (rules.DeadLetters.Length == 0 || rules.DeadLetters == queue.Writer.Topic)
         {
             Bury(queue, letters);
             return null;
         }
-        TopicDescription? target = services.Topics.Find(rules.DeadLetters);
-        if (FindObstacle(rules.DeadLetters, target, queue.Writer.Partition.Topic) is { } obstacle)
+        if (services.Topics.Find(queue.Writer.Partition.Topic) is not { } source)
         {
-            return obstacle;
+            return "The queue's topic is deleted.";
         }
         await _rounds.EnterAsync();
         try
         {
-            bool copies = rules.CopiesRecords && (mayCopy is null || await mayCopy(queue.Writer.Topic, target!.Name));
-            letters = copies ? await CopyAsync(queue, letters) : letters;
-            foreach (IGrouping<int, DeadLetter> same in letters.GroupBy(letter => PartitionOf(letter, queue, target!)))
+            TopicDescription target = await topics.RequireAsync(queue.Group, rules.DeadLetters, source, ct);
+            bool copies = rules.CopiesRecords && (mayCopy is null || await mayCopy(queue.Writer.Topic, target.Name));
+            bool hasLetters = LetterTopics.TakesLetters(source);
+            letters = copies || hasLetters ? await CopyAsync(queue, letters) : letters;
+
+            // Such a record is a letter already, so it stays dead where it is.
+            ILookup<bool, DeadLetter> byCircle = letters.ToLookup(letter => hasLetters && letter.MayCircle(target.Name));
+            if (byCircle.Contains(true))
             {
-                await SendAsync(queue, new TopicPartition(target!.Id, same.Key), [.. same], ct);
+                Bury(queue, byCircle[true]);
+            }
+            IEnumerable<DeadLetter> due = byCircle[false].Select(letter => copies ? letter : letter.WithoutCopy());
+            foreach (IGrouping<int, DeadLetter> same in due.GroupBy(letter => PartitionOf(letter, queue, target)))
+            {
+                await SendAsync(queue, new TopicPartition(target.Id, same.Key), [.. same], ct);
             }
             return null;
         }
@@ -215,7 +218,7 @@ internal sealed class DeadLetters(QueueServices services, QueueRoutes routes, Qu
         long now = services.Clock.GetUtcNow().ToUnixTimeMilliseconds();
         bool needsKeys = services.Topics.Find(target.Topic)?.Config.CleanupPolicy.HasFlag(CleanupPolicy.Compact) == true;
         Array.ForEach(letters, letter => letter.AddTo(batch, queue, now, needsKeys));
-        return batch.SizeBytes <= BatchBytesMax
+        return batch.SizeBytes <= LetterTopics.BatchBytesMax
             ? batch.Build(new RecordBatchOptions()).ToArray()
             : throw new BrokerException(BrokerErrorCode.BatchTooLarge, "The letters are too large for a call between servers.");
     }

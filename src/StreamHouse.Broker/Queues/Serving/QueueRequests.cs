@@ -72,7 +72,7 @@ internal sealed class QueueRequests(QueueServices services, QueueRoutes routes, 
 
     public Task RemoveAsync(string group, TopicId topic, CancellationToken ct) => StorageFaults.TranslateAsync(async () =>
     {
-        await services.Store.RemoveQueueAsync(StoredIdOf(group), topic, RowsOf(group, GroupSetting.OfQueues.Keys), ResetsName, ct);
+        await services.Store.RemoveQueueAsync(StoredIdOf(group), topic, RowsOf(group, QueueDefaults.RowNames), ResetsName, ct);
         await FollowAsync();
         return true;
     });
@@ -119,7 +119,7 @@ internal sealed class QueueRequests(QueueServices services, QueueRoutes routes, 
         // Another server may just have stored where the group starts.
         await FollowAsync();
         QueueRules rules = services.RulesOf(group);
-        if (!settings.All(rules.Values.ContainsKey))
+        if (!settings.All(services.Cluster.Settings.Groups.RowsOf(group).ContainsKey))
         {
             throw QueueStarts.SettingsGone();
         }

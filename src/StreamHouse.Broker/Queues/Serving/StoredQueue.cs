@@ -37,8 +37,12 @@ internal sealed record StoredQueue(string Group, TopicDescription Topic, IReadOn
             warnings.Add($"Partition {full.Partition.Partition} is at the limit of open records, so it reaches no new ones. None is lost. "
                 + "Finish the open ones, or raise Queues:StateBytesMax.");
         }
-        if (services.RulesOf(Group).DeadLetters is { Length: > 0 } name
-            && DeadLetters.FindObstacle(name, services.Topics.Find(name), Topic.Id) is { } obstacle)
+        string letters = services.RulesOf(Group).DeadLetters;
+        if (letters == Topic.Name && letters != QueueDefaults.DeadLettersOf(Group))
+        {
+            warnings.Add($"Topic '{letters}' cannot take its own dead letters, so this queue writes none.");
+        }
+        else if (letters.Length > 0 && LetterTopics.FindObstacle(Group, letters, services.Topics.Find(letters)) is { } obstacle)
         {
             warnings.Add($"Rejected records must wait for their dead letters. {obstacle}");
         }

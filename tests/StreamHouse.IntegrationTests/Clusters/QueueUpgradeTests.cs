@@ -1,0 +1,121 @@
+using System.Net;
+using StreamHouse.Client;
+using StreamHouse.IntegrationTests.Audits;
+using StreamHouse.IntegrationTests.Cli;
+using StreamHouse.IntegrationTests.Releases;
+using StreamHouse.IntegrationTests.Support;
+using StreamHouse.Tests.Clusters;
+using StreamHouse.Tests.Sites;
+
+namespace StreamHouse.IntegrationTests.Clusters;
+
+/// <summary>The settings of queues while a cluster runs two versions, and afterwards.</summary>
+[Collection(AuditSuite.Name)]
+public sealed class QueueUpgradeTests : IAsyncDisposable
+{
+    private const string Backoff = "streamhouse.retry.backoff.ms";
+    private const string Letters = "errors.deadletterqueue.topic.name";
+
+    private static readonly Dictionary<string, string> Chosen = new()
+    {
+        ["streamhouse.order"] = "key",
+        ["share.isolation.level"] = "read_uncommitted",
+        [Backoff] = "0",
+        [Letters] = "",
+    };
+
+    private readonly ClusterSite _site = TestSite.Busy.CreateClusterSite(voters: 3);
+    private readonly Dictionary<string, ServerProcess> _nodes = [];
+
+    [Fact]
+    [Long("It builds the latest release, and restarts real nodes.")]
+    public async Task Queues_keep_the_chosen_settings_and_new_ones_have_the_defaults_on_both_versions()
+    {
+        string old = await Versions.BuildLatestAsync();
+        _site.Shared.AddRange(["ShutdownTimeout", "StartTimeout=2m"]);
+        await Task.WhenAll(_site.Seeds.Select(name => StartAsync(name, old)));
+        await RunAsync("a", "topic create jobs --partitions 6");
+        await AskAsync("a", queues => queues.CreateAsync("jobs", "chosen", Chosen, Ct));
+        await RunAsync("a", "queue create jobs plain");
+
+        await UpgradeAsync("a");
+
+        await RunAsync("a", "queue create jobs mixed");
+        await ScheduleInEachPartitionAsync();
+        foreach (string name in _site.Seeds)
+        {
+            await ExpectAsync(name, "chosen", Chosen);
+            await ExpectAsync(name, "mixed", DefaultsOf("mixed"));
+        }
+        await ExpectWaitingAsync("mixed");
+
+        await UpgradeAsync("b");
+        await UpgradeAsync("c");
+
+        await ExpectAsync("c", "chosen", Chosen);
+        await ExpectAsync("c", "plain", DefaultsOf("plain"));
+        await ExpectWaitingAsync("plain");
+        await ExpectWaitingAsync("mixed");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (ServerProcess process in _nodes.Values)
+        {
+            await process.DisposeAsync();
+        }
+        _site.Dispose();
+    }
+
+    private static Dictionary<string, string> DefaultsOf(string group) =>
+        new() { ["share.isolation.level"] = "read_committed", [Backoff] = "1000", [Letters] = $"{group}.dead-letters" };
+
+    private async Task ScheduleInEachPartitionAsync()
+    {
+        await using StreamHouseClient client = new(_nodes["a"].Grpc.ToString());
+        await using Producer producer = client.CreateProducer();
+        byte[] due = System.Text.Encoding.ASCII.GetBytes($"{DateTimeOffset.UtcNow.AddDays(1).ToUnixTimeMilliseconds()}");
+        for (int partition = 0; partition < 6; partition++)
+        {
+            await producer.SendAsync("jobs", due, due, [new(QueueClient.DeliverAtHeader, due)], partition: partition, ct: Ct);
+        }
+    }
+
+    private Task ExpectWaitingAsync(string group) => Eventually.TrueAsync(async () =>
+    {
+        (await AskAsync("a", queues => queues.ReceiveAsync("jobs", group, max: 10, wait: TimeSpan.FromSeconds(1), ct: Ct))).ShouldBeEmpty();
+        return (await AskAsync("a", queues => queues.DescribeAsync("jobs", group, Ct))).Counts.Waiting == 6;
+    });
+
+    // A node may learn of a change a second late.
+    private Task ExpectAsync(string name, string group, Dictionary<string, string> wanted) => Eventually.TrueAsync(
+        async () => !wanted.Except((await AskAsync(name, queues => queues.DescribeAsync("jobs", group, Ct))).Settings).Any());
+
+    private async Task<T> AskAsync<T>(string name, Func<QueueClient, Task<T>> ask)
+    {
+        await using StreamHouseClient client = new(_nodes[name].Grpc.ToString());
+        return await ask(client.Queues);
+    }
+
+    private async Task UpgradeAsync(string name)
+    {
+        await RunAsync(name, $"node check {name} --wait --restart");
+        (await _nodes[name].StopAsync()).ShouldBe(0);
+        await _nodes[name].DisposeAsync();
+        await StartAsync(name, ServerProcess.Executable);
+    }
+
+    private async Task StartAsync(string name, string program)
+    {
+        ServerProcess process = _nodes[name] = _site.NodeOf(name).LaunchProcess(shell: $"exec '{program}' \"$@\"");
+        await process.WaitUntilReadyAsync();
+        using HttpClient http = new() { BaseAddress = process.Http };
+        await Eventually.ValueAsync(() => http.GetAsync(new Uri("/health/ready", UriKind.Relative)), answer => answer.StatusCode == HttpStatusCode.OK);
+    }
+
+    private async Task RunAsync(string name, string line)
+    {
+        CliRun run = await CliRun.RunAsync(_nodes[name].Grpc, [.. line.Split(' '), "--timeout", "100s"]);
+        run.ExitCode.ShouldBe(0, $"{name}: streamctl {line}\n{run.Error}{run.Output}");
+    }
+}
