@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Assigning;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 
@@ -11,8 +12,8 @@ internal sealed class ShareGroup(string name, int epoch)
     /// <summary>Grows when members, subscriptions or topics change. As in Kafka, it begins at 1.</summary>
     public int Epoch { get; private set; } = Math.Max(1, epoch);
 
-    /// <summary>The epoch at the last heartbeat.</summary>
-    public int TargetEpoch { get; set; } = epoch;
+    /// <summary>The epoch in which the partitions were last divided. A heartbeat does that.</summary>
+    public int TargetEpoch { get; private set; } = epoch;
 
     public OrderedDictionary<string, ShareMember> Members { get; } = new(StringComparer.Ordinal);
 
@@ -50,21 +51,34 @@ internal sealed class ShareGroup(string name, int epoch)
         Queues[topic.Name] = (topic, known);
     }
 
+    /// <summary>Notes whether a member has missed heartbeats.</summary>
+    public void SetLate(ShareMember member, bool isLate)
+    {
+        if (member.IsLate != isLate)
+        {
+            member.IsLate = isLate;
+            RaiseEpoch();
+        }
+    }
+
     /// <summary>Moves a member to the group's epoch. Returns its partitions, or null if the request shows that it knows them.</summary>
     public TopicPartition[]? Assign(ShareMember member, MemberHeartbeat request)
     {
+        if (TargetEpoch != Epoch)
+        {
+            Divide();
+            TargetEpoch = Epoch;
+        }
         if (member.Epoch != Epoch || member.Assigned is null)
         {
-            TopicAssignment[] all = [.. member.Profile.Topics.Select(topic => Queues.GetValueOrDefault(topic).Partitions).OfType<TopicAssignment>()];
-            if (member.Assigned?.SequenceEqual(all) != true)
+            TopicAssignment[] target = ByTopic(member.Target, member.Profile.Topics);
+            if (member.Assigned is null || !Flatten(member.Assigned).SequenceEqual(Flatten(target)))
             {
-                (member.Assigned, member.AssignedAt) = (all, Epoch);
+                (member.Assigned, member.AssignedAt) = (target, Epoch);
             }
             (member.PreviousEpoch, member.Epoch) = (request.Epoch == MemberHeartbeat.JoinEpoch ? member.Epoch : request.Epoch, Epoch);
         }
-        TargetEpoch = Epoch;
-        return request.Topics is null && request.Epoch >= member.AssignedAt ? null
-            : [.. member.Assigned!.SelectMany(topic => topic.Partitions.Select(partition => new TopicPartition(topic.Id, partition)))];
+        return request.Topics is null && request.Epoch >= member.AssignedAt ? null : [.. Flatten(member.Assigned)];
     }
 
     public GroupDescription Describe() => new()
@@ -78,4 +92,38 @@ internal sealed class ShareGroup(string name, int epoch)
         TargetEpoch = Members.Count > 0 ? TargetEpoch : Epoch,
         Members = [.. Members.Values.Select(static member => member.Describe())],
     };
+
+    private static IEnumerable<TopicPartition> Flatten(IEnumerable<TopicAssignment> topics) =>
+        topics.SelectMany(topic => topic.Partitions.Select(partition => new TopicPartition(topic.Id, partition)));
+
+    private TopicAssignment[] ByTopic(List<TopicPartition> partitions, string[] names)
+    {
+        ILookup<TopicId, int> numbers = partitions.ToLookup(p => p.Topic, p => p.Partition);
+        IEnumerable<TopicAssignment> topics = names.Select(topic => Queues.GetValueOrDefault(topic).Partitions).OfType<TopicAssignment>();
+        return [.. topics.Where(topic => numbers.Contains(topic.Id)).Select(topic => topic with { Partitions = [.. numbers[topic.Id].Order()] })];
+    }
+
+    // Topics with the same subscribers are divided together. A client fetches from all its leaders at once, and the locks run while the records
+    // wait in its buffer. So each member should have as few partitions as possible.
+    private void Divide()
+    {
+        ShareMember[] members = [.. Members.Values];
+        ILookup<TopicId, TopicPartition>[] before = [.. members.Select(member => member.Target.ToLookup(p => p.Topic))];
+        Array.ForEach(members, member => member.Target = []);
+        IEnumerable<IGrouping<string, int>> subscribers = members.Index().Where(member => !member.Item.IsLate)
+            .SelectMany(member => member.Item.Profile.Topics, (member, topic) => (Topic: topic, Member: member.Index))
+            .GroupBy(pair => pair.Topic, pair => pair.Member)
+            .Where(topic => Queues.ContainsKey(topic.Key));
+        foreach (IGrouping<string, IGrouping<string, int>> alike in subscribers.GroupBy(topic => string.Join(' ', topic)))
+        {
+            int[] readers = [.. alike.First()];
+            TopicAssignment[] topics = [.. alike.Select(topic => Queues[topic.Key].Partitions)];
+            List<TopicPartition>[] targets = ShareAssignor.Assign(
+                [.. Flatten(topics)], Array.ConvertAll(readers, reader => topics.SelectMany(topic => before[reader][topic.Id])));
+            foreach ((int reader, List<TopicPartition> target) in readers.Zip(targets))
+            {
+                members[reader].Target.AddRange(target);
+            }
+        }
+    }
 }

@@ -16,6 +16,9 @@ namespace StreamHouse.Broker.Groups;
 internal sealed class ShareGroups(
     GroupTable table, GroupRecords records, GroupSpace space, ITopicCatalog topics, TimeProvider clock, BackgroundLoops loops, ILogger logger)
 {
+    // After this many intervals without a heartbeat, a member is late.
+    private const int MissedHeartbeatsMax = 3;
+
     private static readonly TimeSpan ExpiryInterval = TimeSpan.FromSeconds(1);
 
     // Guarded by the lock of the space.
@@ -160,6 +163,7 @@ internal sealed class ShareGroups(
             group.OnSubscriptionsChanged();
         }
         member.SeenAt = clock.GetTimestamp();
+        group.SetLate(member, false);
         return member;
     }
 
@@ -242,7 +246,12 @@ internal sealed class ShareGroups(
             ct.ThrowIfCancellationRequested();
             await _turns.RunAsync(group.Name, async () =>
             {
-                TimeSpan timeout = RulesOf(group).SessionTimeout;
+                QueueRules rules = RulesOf(group);
+                foreach (ShareMember member in group.Members.Values)
+                {
+                    group.SetLate(member, clock.GetElapsedTime(member.SeenAt, now) >= MissedHeartbeatsMax * rules.HeartbeatInterval);
+                }
+                TimeSpan timeout = rules.SessionTimeout;
                 List<ShareMember> silent = [.. group.Members.Values.Where(member => clock.GetElapsedTime(member.SeenAt, now) >= timeout)];
                 string name = GroupName.Shorten(group.Name);
                 silent.ForEach(member => Log.MemberRemoved(logger, name, member.Profile.Id, "sent no heartbeat in time"));

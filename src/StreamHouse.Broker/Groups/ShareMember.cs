@@ -1,4 +1,5 @@
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Groups;
 
@@ -13,6 +14,12 @@ internal sealed class ShareMember(ShareProfile profile)
     /// The epoch that the member has if it missed a response. Null after a change of coordinator, when it may have any earlier one.
     /// </summary>
     public int? PreviousEpoch { get; set; }
+
+    /// <summary>The partitions that its next heartbeat gets.</summary>
+    public List<TopicPartition> Target { get; set; } = [];
+
+    /// <summary>Whether it has missed heartbeats. The others then read its partitions, so that no job waits for the end of its session.</summary>
+    public bool IsLate { get; set; }
 
     /// <summary>Its partitions. Null until this coordinator has assigned them.</summary>
     public TopicAssignment[]? Assigned { get; set; }

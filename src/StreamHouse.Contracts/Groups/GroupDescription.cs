@@ -36,7 +36,7 @@ public enum GroupType
     /// <summary>The server (KIP-848).</summary>
     Consumer,
 
-    /// <summary>The server gives every member all partitions, and the members share the records (KIP-932).</summary>
+    /// <summary>The server assigns the partitions, and several members can share the records of one (KIP-932).</summary>
     Share,
 }
 

@@ -1,5 +1,6 @@
 using System.Text;
 using StreamHouse.Broker;
+using StreamHouse.Broker.Assigning;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
@@ -60,6 +61,57 @@ public sealed class ShareGroupTests
         await rig.Broker.Queues.DeleteAsync("g", null, Ct);
         (await rig.Broker.Groups.DescribeAsync("g", Ct)).State.ShouldBe(GroupState.Dead);
     });
+
+    [Fact]
+    public void Members_divide_their_topics_and_read_the_partitions_of_one_that_is_late() => OneThread.Simulate(async () =>
+    {
+        await using EngineRig rig = await EngineRig.StartAsync();
+        (TopicId t, TopicId u) = ((await rig.CreateTopicAsync("t")).Id, (await rig.CreateTopicAsync("u")).Id);
+        TopicId own = (await rig.CreateTopicAsync("v")).Id;
+        MemberHeartbeatResult a = await BeatAsync(rig.Broker, "a", 0, ["t", "u"]);
+        MemberHeartbeatResult b = await BeatAsync(rig.Broker, "b", 0, ["t", "u", "v"]);
+        b.Assignment.ShouldBe([new(u, 0), new(own, 0)]);
+        await OneThread.PassAsync(10_000);
+        a = await BeatAsync(rig.Broker, "a", a.Epoch);
+        a.Assignment.ShouldBe([new(t, 0)]);
+
+        await OneThread.PassAsync(7_000);
+
+        a = await BeatAsync(rig.Broker, "a", a.Epoch);
+        a.Assignment.ShouldBe([new(t, 0), new(u, 0)]);
+        (await BeatAsync(rig.Broker, "b", b.Epoch)).Error.ShouldBe(BrokerErrorCode.None);
+        (await BeatAsync(rig.Broker, "a", a.Epoch)).Assignment.ShouldBe([new(t, 0)]);
+    });
+
+    [Fact]
+    public void Every_member_and_partition_gets_its_share_while_members_come_and_go()
+    {
+        Random random = new(7);
+        foreach (int count in new[] { 1, 2, 3, 6, 7, 20 })
+        {
+            TopicPartition[] partitions = [.. Enumerable.Range(0, count).Select(i => new TopicPartition(default, i))];
+            List<List<TopicPartition>> members = [];
+            for (int step = 0; step < 300; step++)
+            {
+                if (members.Count > 1 && random.Next(24) < members.Count)
+                {
+                    members.RemoveAt(random.Next(members.Count));
+                }
+                else
+                {
+                    members.Add([]);
+                }
+
+                members = [.. ShareAssignor.Assign(partitions, members)];
+
+                int sharing = (members.Count + count - 1) / count;
+                int quota = sharing * count / members.Count;
+                members.ShouldAllBe(its => its.Count >= quota && its.Count <= quota + 1 && its.Distinct().Count() == its.Count);
+                partitions.Select(p => members.Count(its => its.Contains(p))).ShouldAllBe(readers => readers >= 1 && readers <= sharing);
+                ShareAssignor.Assign(partitions, members).ShouldBe(members);
+            }
+        }
+    }
 
     [Fact]
     public void Only_changes_need_the_metadata_and_a_failed_one_is_stored_later() => OneThread.Simulate(async () =>
