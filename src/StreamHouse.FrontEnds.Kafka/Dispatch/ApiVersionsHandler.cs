@@ -8,15 +8,19 @@ namespace StreamHouse.FrontEnds.Kafka.Dispatch;
 /// <summary>Lists the supported APIs and versions. Most clients send this request first.</summary>
 internal sealed class ApiVersionsHandler(KafkaHandlers handlers) : IKafkaHandler<ApiVersionsRequest, ApiVersionsResponse>
 {
-    // Version 2 gives each transaction its own epoch (KIP-890). Every release with transactions serves it, so a fleet need not agree on it first.
-    private const string TransactionFeature = "transaction.version";
-    private const short TransactionLevel = 2;
-
     // Clients take the features from the server with the highest epoch. Raise it when a level changes. Servers without features report -1.
-    private const long FeaturesEpoch = 1;
+    private const long FeaturesEpoch = 2;
 
     // Clients of older versions fail on a supported feature whose lowest level is 0.
     private const short LevelZeroVersionMin = 4;
+
+    // The release before this one serves the same levels, so a fleet need not agree on them first.
+    private static readonly (string Name, short Level)[] Features =
+    [
+        ("group.version", 1), // the consumer protocol (KIP-848)
+        ("share.version", 2), // share groups with dead letters
+        ("transaction.version", 2), // an epoch for each transaction (KIP-890)
+    ];
 
     /// <summary>The response to an unsupported version: it lists the supported ones. Always written as version 0.</summary>
     public static ApiVersionsResponse UnknownVersion => new()
@@ -39,10 +43,11 @@ internal sealed class ApiVersionsHandler(KafkaHandlers handlers) : IKafkaHandler
         return ValueTask.FromResult(new ApiVersionsResponse
         {
             ApiKeys = [.. handlers.Served.Select(Describe)],
-            SupportedFeatures =
-                call.Version < LevelZeroVersionMin ? [] : [new() { Name = TransactionFeature, MinVersion = 0, MaxVersion = TransactionLevel }],
+            SupportedFeatures = call.Version < LevelZeroVersionMin
+                ? [] : [.. Features.Select(f => new ApiVersionsResponse.SupportedFeature { Name = f.Name, MinVersion = 0, MaxVersion = f.Level })],
             FinalizedFeaturesEpoch = FeaturesEpoch,
-            FinalizedFeatures = [new() { Name = TransactionFeature, MinVersionLevel = TransactionLevel, MaxVersionLevel = TransactionLevel }],
+            FinalizedFeatures =
+                [.. Features.Select(f => new ApiVersionsResponse.FinalizedFeature { Name = f.Name, MinVersionLevel = f.Level, MaxVersionLevel = f.Level })],
         });
     }
 

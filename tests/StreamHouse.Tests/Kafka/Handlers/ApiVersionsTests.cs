@@ -25,7 +25,8 @@ public sealed class ApiVersionsTests
             new() { ClientSoftwareName = "test", ClientSoftwareVersion = "1" }, version);
 
         told.FinalizedFeaturesEpoch.ShouldBeGreaterThanOrEqualTo(0);
-        told.FinalizedFeatures.ShouldContain(f => f.Name == "transaction.version" && f.MinVersionLevel == 2 && f.MaxVersionLevel == 2);
+        told.FinalizedFeatures.Select(f => $"{f.Name} {f.MinVersionLevel}-{f.MaxVersionLevel}")
+            .ShouldBe(["group.version 1-1", "share.version 2-2", "transaction.version 2-2"]);
         told.SupportedFeatures.Any(f => f is { Name: "transaction.version", MinVersion: 0, MaxVersion: 2 }).ShouldBe(knowsLevelZero);
     }
 
