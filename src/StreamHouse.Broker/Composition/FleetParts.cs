@@ -35,7 +35,8 @@ internal sealed class FleetParts
         AgentGroupStore groups = new(ports.Metadata, me.AgentGroup);
         TopicCatalog hidden = new(ports.Clock);
         Shards = new GroupShards(
-            groups, Coordinators(core, groups, settings, reads), hidden, writes.Led, follower, me, core.Leadership, core.Loops, ports.Metrics);
+            groups, Coordinators(core, groups, settings, reads), hidden, writes.Led, follower, me, core.Leadership, core.Loops, ports.Metrics,
+            ports.Clock);
         LeaseKeeper keeper = ComposeKeeper(fleet, writes, hidden);
         BucketWatch bucket = new(core.Storage.Objects, fleet.Reads, SegmentKeys.Marker(core.Start.ClusterId), probe, ports.Clock);
         Member = new ClusterMember(

@@ -21,8 +21,14 @@ internal sealed class GroupShards : IGroupCoordinator, IAsyncDisposable
     /// <summary>Number of shards in each agent group. It must never change, because it decides which shard a group belongs to.</summary>
     public const int Count = CoordinatorTopic.Shards;
 
+    // Shorter than the timeouts of the clients' requests.
+    private static readonly TimeSpan InheritanceWaitMax = TimeSpan.FromSeconds(5);
+
     private readonly Lock _lock = new();
     private readonly LedShard?[] _led = new LedShard?[Count];
+
+    // For each shard that the agent's last process led: completes when a running process leads it.
+    private readonly TaskCompletionSource?[] _inherited = new TaskCompletionSource?[Count];
     private readonly RunningTasks _stopping = new();
     private readonly IGroupStore _store;
     private readonly Func<CoordinatorLease, GroupCoordinator> _coordinate;
@@ -31,6 +37,8 @@ internal sealed class GroupShards : IGroupCoordinator, IAsyncDisposable
     private readonly ClusterFollower _cluster;
     private readonly Leadership _leadership;
     private readonly BackgroundLoops _loops;
+    private readonly TimeProvider _clock;
+    private readonly string _agent;
     private readonly string _topic;
     private readonly string _spareTopic;
     private bool _stopped;
@@ -44,11 +52,13 @@ internal sealed class GroupShards : IGroupCoordinator, IAsyncDisposable
     /// <param name="leadership">The process's incarnation.</param>
     /// <param name="loops">Runs background work.</param>
     /// <param name="metrics">Metrics.</param>
+    /// <param name="clock">Limits the wait for a shard.</param>
     public GroupShards(
         IGroupStore store, Func<CoordinatorLease, GroupCoordinator> coordinate, TopicCatalog hidden, LedPartitions partitions, ClusterFollower cluster,
-        ClusterMembership options, Leadership leadership, BackgroundLoops loops, BrokerMetrics metrics)
+        ClusterMembership options, Leadership leadership, BackgroundLoops loops, BrokerMetrics metrics, TimeProvider clock)
     {
         (_store, _coordinate, _hidden, _partitions, _cluster, _leadership, _loops) = (store, coordinate, hidden, partitions, cluster, leadership, loops);
+        (_clock, _agent) = (clock, options.AgentId);
         _topic = CoordinatorTopic.NameOf(options.AgentGroup);
         _spareTopic = CoordinatorTopic.SpareNameOf(options.AgentGroup);
         metrics.ObserveGroups(state => Led.Sum(led => led.Coordinator.Table.CountIn(state)));
@@ -88,6 +98,7 @@ internal sealed class GroupShards : IGroupCoordinator, IAsyncDisposable
                 }
                 led = partition is null ? null : Lead(partition);
             }
+            NoteInherited(topic);
         }
     }
 
@@ -264,6 +275,10 @@ internal sealed class GroupShards : IGroupCoordinator, IAsyncDisposable
             await led.Moved;
             return refuse(BrokerErrorCode.NotLeader);
         }
+        if (led is null && Volatile.Read(ref _inherited[NumberOf(group)]) is { } inherited)
+        {
+            return refuse(await AwaitHeirAsync(group, inherited.Task));
+        }
         if (led is null || !led.Partition.IsOpen)
         {
             return refuse(IsComing(group) ? BrokerErrorCode.Overloaded : BrokerErrorCode.NotLeader);
@@ -280,6 +295,33 @@ internal sealed class GroupShards : IGroupCoordinator, IAsyncDisposable
                 await led.Moved;
             }
         }
+    }
+
+    private void NoteInherited(TopicDescription topic)
+    {
+        for (int i = 0; i < Count; i++)
+        {
+            ClusterNode? leader = _cluster.View.LeaderOf(new TopicPartition(topic.Id, i)).Node;
+            if (_led[i] is null && leader?.AgentId == _agent && leader.Incarnation != _leadership.Incarnation)
+            {
+                _inherited[i] ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
+            }
+            else if (_led[i] is not null || (leader is not null && leader.AgentId != _agent))
+            {
+                _inherited[i]?.SetResult();
+                _inherited[i] = null;
+            }
+        }
+    }
+
+    // After a crash, the metadata still sends clients to this address, and the port opens before this process has its leases. A client that is
+    // sent away forgets its coordinator. If it is about to rejoin, it can then give up its partitions without its last commit.
+    // The request itself does not run, because the wait loses its order. Its client repeats it here.
+    private async Task<BrokerErrorCode> AwaitHeirAsync(string group, Task inherited)
+    {
+        using CancellationTokenSource late = new(InheritanceWaitMax, _clock);
+        await inherited.EndsAsync(late.Token);
+        return Volatile.Read(ref _led[NumberOf(group)]) is null ? BrokerErrorCode.NotLeader : BrokerErrorCode.Overloaded;
     }
 
     // Clients may arrive before this process has taken the lease that is reserved for it.

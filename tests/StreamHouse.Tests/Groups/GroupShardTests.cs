@@ -21,6 +21,25 @@ public sealed class GroupShardTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 
     [Fact]
+    public async Task A_restarted_coordinator_does_not_send_its_clients_away_before_it_has_its_leases()
+    {
+        await using ClusterRig rig = await ClusterRig.StartAsync();
+        ClusterProcess crashed = await rig.AddAsync("a");
+        TopicPartition partition = new((await crashed.Broker.TopicAdmin.CreateAsync("t", 1, null, TopicConfig.Default, Ct)).Id, 0);
+        MemberIdentity member = await (await rig.FindCoordinatorAsync("g")).JoinAsync("g");
+        crashed.Metadata.Unavailable = true;
+        ClusterProcess restarted = await rig.AddAsync("a", joins: false);
+
+        Task<BrokerErrorCode> commit = restarted.CommitAsync("g", member, partition, 7);
+        Task<BrokerErrorCode> heartbeat = restarted.Groups.HeartbeatAsync("g", member, Ct).AsTask();
+        await restarted.Broker.JoinAsync(new Dictionary<string, string> { ["grpc"] = "a:9000" }, Ct);
+
+        (await commit).ShouldBe(BrokerErrorCode.Overloaded);
+        (await heartbeat).ShouldBe(BrokerErrorCode.None);
+        (await restarted.CommitAsync("g", member, partition, 7)).ShouldBe(BrokerErrorCode.None);
+    }
+
+    [Fact]
     public async Task Each_group_has_one_coordinator_and_the_other_process_names_it()
     {
         ClusterProcess a = await _rig.AddAsync("a");
