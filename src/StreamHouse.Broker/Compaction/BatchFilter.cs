@@ -135,7 +135,7 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
         for (int i = 0; MoveNext(ref records, i); i++)
         {
             ref readonly Record record = ref records.Current;
-            bool isTombstone = isControl ? IsCommitMarker(record) : record.IsValueNull;
+            bool isTombstone = isControl ? IsCommitMarker(record) : record.IsValueNull && !record.IsKeyNull;
 
             // The last record of the log stays. Otherwise a reader in the gap would get no record, and some clients would never reach the end.
             bool stays = record.Offset >= End || record.Offset == state.EndOffset - 1
@@ -160,5 +160,6 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
         return records.MoveNext();
     }
 
-    private bool IsNewest(in Record record) => !record.IsKeyNull && _keys.Find(record.Key.Span) <= record.Offset;
+    // A record without a key is from before the topic was compacted. No later record replaces it, so its removal would be a loss.
+    private bool IsNewest(in Record record) => record.IsKeyNull || _keys.Find(record.Key.Span) <= record.Offset;
 }

@@ -39,11 +39,11 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public async Task A_topic_that_is_compacted_late_shrinks_and_loses_its_records_without_a_key()
+    public async Task A_topic_that_is_compacted_late_shrinks_and_keeps_its_records_without_a_key()
     {
         await using EngineRig rig = await EngineRig.StartAsync(ByHand);
         TopicDescription topic = await rig.CreateTopicAsync("t", 1, Durability.Object);
-        await rig.WriteAsync(topic, [.. Enumerable.Range(0, 30).Select(i => $"=none k={i}")]);
+        await rig.WriteAsync(topic, [.. Enumerable.Range(0, 30).Select(i => i == 7 ? "=none k=7" : $"k=old k={i}")]);
         await rig.MergeAsync();
         await rig.CompactAsync();
         (await rig.RowsAsync(topic)).Sum(r => r.Records).ShouldBe(60);
@@ -51,8 +51,8 @@ public sealed class CompactionTests
         await rig.ConfigureAsync(topic, "cleanup.policy", "compact");
         await rig.CompactAsync();
 
-        (await rig.LogAsync(topic)).ShouldBe("59:k=29");
-        (await rig.RowsAsync(topic)).Sum(r => r.Length).ShouldBeLessThan(150);
+        (await rig.LogAsync(topic)).ShouldBe("14:=none 59:k=29");
+        (await rig.RowsAsync(topic)).Sum(r => r.Length).ShouldBeLessThan(300);
     }
 
     [Theory]
