@@ -55,10 +55,13 @@ public sealed record GroupOptions : IValidatableObject
 
     /// <summary>
     /// How long committed offsets are kept after the group has lost its last member and made its last commit. In a stable group of consumers it also
-    /// applies to topics that no member subscribes to, counted from their last commit. More than 0.
+    /// applies to topics that no member subscribes to, counted from their last commit. From 7 days on, a longer retention of the topic
+    /// extends it, up to a year. More than 0.
     /// </summary>
     [Range(typeof(TimeSpan), "00:00:01", "36500.00:00:00")]
-    public TimeSpan OffsetsRetention { get; init; } = TimeSpan.FromDays(7);
+    public TimeSpan OffsetsRetention { get; init; } = OffsetsRetentionDefault;
+
+    internal static TimeSpan OffsetsRetentionDefault => TimeSpan.FromDays(7);
 
     /// <summary>How often the server looks for expired offsets. Each pause is 75 % to 125 % of this. More than 0.</summary>
     [Range(typeof(TimeSpan), "00:00:00.001", "1.00:00:00")]

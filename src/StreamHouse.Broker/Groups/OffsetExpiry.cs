@@ -8,7 +8,7 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Groups;
 
 /// <summary>
-/// Deletes committed offsets that were not used for <see cref="GroupOptions.OffsetsRetention"/>: those of groups without members and commits, and
+/// Deletes committed offsets that were not used for their <see cref="LifetimeIn">lifetime</see>: those of groups without members and commits, and
 /// those of topics that no member of a stable consumer group subscribes to (KIP-211). Also records that a group has lost its members,
 /// where that could not be stored at once.
 /// </summary>
@@ -16,6 +16,9 @@ internal sealed class OffsetExpiry(
     GroupStore store, GroupTable groups, GroupWrites writes, Func<TopicId, TopicDescription?> findTopic, GroupOptions options, TimeProvider clock,
     IRandomSource random, BackgroundLoops loops, ILogger logger)
 {
+    // Without a bound, the abandoned groups of a topic that keeps its records forever would pile up.
+    private static readonly TimeSpan LifetimeMax = TimeSpan.FromDays(365);
+
     private readonly TrustedClock _clock = TrustedClock.Of(clock);
 
     // Topics with old offsets that no member subscribed to at the last search. A consumer that is just restarting is back by the next search.
@@ -59,7 +62,40 @@ internal sealed class OffsetExpiry(
     private Task<int> ExpireEmptyAsync(StoredGroup stored, DateTimeOffset now, CancellationToken ct) =>
         stored.HasMembers
             ? NoteEmptiedAsync(stored.Group, _clock.GetUtcNow(), ct)
-            : writes.DeleteAsync(stored.Group, () => store.ExpireAsync(stored.Group, now - options.OffsetsRetention, ct));
+            : writes.DeleteAsync(stored.Group, () => DeleteOldAsync(stored, now, ct));
+
+    // The offsets of an empty group expire together, so the topic with the longest retention decides.
+    private async Task<int> DeleteOldAsync(StoredGroup stored, DateTimeOffset now, CancellationToken ct)
+    {
+        TimeSpan lifetime = options.OffsetsRetention;
+        if (now - stored.EmptiedAt <= lifetime)
+        {
+            return 0;
+        }
+        foreach (GroupOffset offset in await store.FetchOffsetsAsync(stored.Group, ct))
+        {
+            TimeSpan own = LifetimeIn(offset.Partition.Topic);
+            lifetime = own > lifetime ? own : lifetime;
+        }
+        return await store.ExpireAsync(stored.Group, now - lifetime, ct);
+    }
+
+    /// <summary>
+    /// How long an unused offset lives. A group without offsets usually starts at the end, and would skip the records that its topic has kept
+    /// for it. So an offset lives as long as those records, unless the operator has shortened the retention of offsets.
+    /// </summary>
+    private TimeSpan LifetimeIn(TopicId topic)
+    {
+        if (options.OffsetsRetention < GroupOptions.OffsetsRetentionDefault || findTopic(topic)?.Config is not { } config)
+        {
+            return options.OffsetsRetention;
+        }
+        bool keepsForever = config.RetentionMs < 0 || !config.CleanupPolicy.HasFlag(CleanupPolicy.Delete);
+        TimeSpan kept = keepsForever ? LifetimeMax : TimeSpan.FromMilliseconds(Math.Min(config.RetentionMs, LifetimeMax.TotalMilliseconds));
+        return kept > options.OffsetsRetention ? kept : options.OffsetsRetention;
+    }
+
+    private bool IsOld(GroupOffset offset, DateTimeOffset now) => now - offset.CommittedAt > LifetimeIn(offset.Partition.Topic);
 
     private async Task<int> ExpireUnreadAsync(
         ConsumerGroup group, StoredGroup stored, DateTimeOffset now, Dictionary<string, HashSet<TopicId>> unreadByGroup, CancellationToken ct)
@@ -68,8 +104,7 @@ internal sealed class OffsetExpiry(
         {
             await NoteEmptiedAsync(group.Name, null, ct);
         }
-        DateTimeOffset before = now - options.OffsetsRetention;
-        HashSet<TopicId> unread = TopicsOf(await store.FetchOffsetsAsync(group.Name, ct), before);
+        HashSet<TopicId> unread = [.. (await store.FetchOffsetsAsync(group.Name, ct)).Where(o => IsOld(o, now)).Select(o => o.Partition.Topic)];
         if (unread.Count == 0)
         {
             return 0;
@@ -81,18 +116,18 @@ internal sealed class OffsetExpiry(
             HashSet<TopicId> forgotten = [.. unread];
             forgotten.IntersectWith(_unreadByGroup.GetValueOrDefault(group.Name) ?? []);
             return forgotten.Count == 0 ? Task.FromResult(0)
-                : writes.DeleteAsync(group.Name, () => DeleteAsync(group.Name, forgotten, before, ct));
+                : writes.DeleteAsync(group.Name, () => DeleteAsync(group.Name, forgotten, now, ct));
         });
         return expiry is null ? 0 : await expiry;
     }
 
     // Reads the offsets again now that no other write is in progress. Offsets committed or staged in the meantime stay.
-    private async Task<int> DeleteAsync(string group, HashSet<TopicId> topics, DateTimeOffset before, CancellationToken ct)
+    private async Task<int> DeleteAsync(string group, HashSet<TopicId> topics, DateTimeOffset now, CancellationToken ct)
     {
         List<TopicPartition> expired = [];
         foreach (GroupOffset offset in await store.FetchOffsetsAsync(group, ct))
         {
-            if (offset.CommittedAt < before && !offset.HasPending && topics.Contains(offset.Partition.Topic))
+            if (IsOld(offset, now) && !offset.HasPending && topics.Contains(offset.Partition.Topic))
             {
                 expired.Add(offset.Partition);
             }
@@ -106,17 +141,4 @@ internal sealed class OffsetExpiry(
         await store.SetEmptiedAsync(group, emptiedAt, ct);
         return 0;
     });
-
-    private static HashSet<TopicId> TopicsOf(IReadOnlyList<GroupOffset> offsets, DateTimeOffset before)
-    {
-        HashSet<TopicId> topics = [];
-        foreach (GroupOffset offset in offsets)
-        {
-            if (offset.CommittedAt < before)
-            {
-                topics.Add(offset.Partition.Topic);
-            }
-        }
-        return topics;
-    }
 }

@@ -27,6 +27,26 @@ public sealed class OffsetExpiryTests
         (await rig.Coordinator.ListAsync(GroupFilter.All, default)).ShouldBeEmpty();
     }
 
+    [Theory]
+    [InlineData("retention.ms", "2592000000", 7, 30)]
+    [InlineData("retention.ms", "1000", 7, 7)]
+    [InlineData("retention.ms", "-1", 7, 365)]
+    [InlineData("cleanup.policy", "compact", 7, 365)]
+    [InlineData("retention.ms", "-1", 1, 1)]
+    public async Task Offsets_live_as_long_as_the_records_unless_their_retention_was_shortened(string name, string value, int retention, int days)
+    {
+        await using GroupRig rig = new(Options with { OffsetsRetention = TimeSpan.FromDays(retention) });
+        TopicDescription topic = rig.AddTopic("t") with { Config = TopicConfig.Default.With(name, value) };
+        rig.Topics.Put(topic);
+        await rig.CommitAsync(null, topic);
+
+        await PassAsync(rig, TimeSpan.FromDays(days - 0.1));
+        (await OffsetsAsync(rig)).ShouldBe(1);
+        await PassAsync(rig, TimeSpan.FromDays(0.2));
+
+        (await OffsetsAsync(rig)).ShouldBe(0);
+    }
+
     [Fact]
     public async Task A_wall_clock_that_jumps_expires_no_offsets()
     {

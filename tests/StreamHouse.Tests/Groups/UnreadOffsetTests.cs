@@ -40,6 +40,22 @@ public sealed class UnreadOffsetTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task They_stay_while_their_topic_keeps_its_records()
+    {
+        _rig.Topics.Put(_unread with { Config = TopicConfig.Default.With("retention.ms", "2592000000") });
+        await CommitBothAsync();
+        await StableAsync("read");
+
+        await PassAsync(TimeSpan.FromDays(29));
+        await PassAsync(TimeSpan.FromDays(0.1));
+        (await TopicsAsync()).ShouldBe(["read", "unread"]);
+        await PassAsync(TimeSpan.FromDays(1));
+        await PassAsync(TimeSpan.FromDays(0.1));
+
+        (await TopicsAsync()).ShouldBe(["read"]);
+    }
+
+    [Fact]
     public async Task One_search_that_finds_no_subscriber_takes_nothing()
     {
         await CommitBothAsync();
