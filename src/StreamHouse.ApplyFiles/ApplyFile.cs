@@ -15,11 +15,15 @@ internal sealed partial record ApplyFile(string Text, IReadOnlyDictionary<string
 
     private static readonly string TooLarge = $"The file and its schemas are larger than {Sizes.Format(BytesMax)}.";
 
+    /// <summary>The name without the folder. Empty for a pipe, because unrelated files would share its name.</summary>
+    public string Name { get; init; } = "";
+
     /// <summary>Reads a file, and the schema files relative to its folder.</summary>
     public static ApplyFile Load(string path)
     {
         string text = Read(0, "The file", () => ReadFile(path));
-        return WithSchemas(text, Path.GetDirectoryName(HomePath.Expand(path)) ?? "");
+        bool isPipe = path == "/dev/stdin" || (path.Contains("/fd/", StringComparison.Ordinal) && Path.GetFileName(path).All(char.IsAsciiDigit));
+        return WithSchemas(text, Path.GetDirectoryName(HomePath.Expand(path)) ?? "") with { Name = isPipe ? "" : Path.GetFileName(path) };
     }
 
     /// <summary>Reads standard input, and the schema files relative to the working folder.</summary>

@@ -37,7 +37,9 @@ internal ref struct JsonTree
         }
         catch (JsonException e)
         {
-            throw new FileMistake(JsonText.PlaceOf(e, tree._bytes).Line, $"This is not valid JSON. {JsonText.Explain(e)}");
+            int line = JsonText.PlaceOf(e, tree._bytes).Line;
+            string? slip = OddSpaces.FindInLayout(text.Split('\n').ElementAtOrDefault(line - 1) ?? "");
+            throw new FileMistake(line, slip ?? $"This is not valid JSON. {JsonText.Explain(e)}");
         }
         catch (InvalidOperationException)
         {

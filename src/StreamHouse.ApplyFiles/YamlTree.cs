@@ -9,9 +9,10 @@ internal sealed partial class YamlTree
 {
     private readonly Dictionary<AnchorName, FileNode> _anchors = [];
     private readonly Parser _parser;
+    private readonly string _text;
     private int _values;
 
-    private YamlTree(TextReader text) => _parser = new Parser(text);
+    private YamlTree(string text, TextReader reader) => (_text, _parser) = (text, new Parser(reader));
 
     private int Line => (int)(_parser.Current?.Start.Line ?? 1);
 
@@ -19,7 +20,7 @@ internal sealed partial class YamlTree
     public static FileNode Read(string text)
     {
         using StringReader reader = new(text);
-        YamlTree tree = new(reader);
+        YamlTree tree = new(text, reader);
         try
         {
             return tree.ReadDocuments();
@@ -53,12 +54,11 @@ internal sealed partial class YamlTree
 
     private static string? FindSlip(ReadOnlySpan<char> line) => line switch
     {
-        _ when line.TrimStart() is [] or ['#', ..] => null,
+        _ when line.TrimStart(" \t") is [] or ['#', ..] => null,
         ['\t', ..] => "The line is indented with a tab. YAML needs spaces.",
         ['`', '`', '`', ..] => "The line is a fence of Markdown. Remove it.",
         _ when BareStar().IsMatch(line) => "A * begins an alias in YAML. Put it in quotes: \"*\".",
-        _ when line.Contains('\u00A0') => "The line has a no-break space. Replace it with a plain space.",
-        _ => null,
+        _ => OddSpaces.FindInLayout(line.ToString()),
     };
 
     [GeneratedRegex(@"[ \[,]\* ?(?:[,\]}]|\z)")]
@@ -93,6 +93,10 @@ internal sealed partial class YamlTree
         {
             throw new FileMistake(line, $"The tag {start.Tag} has no meaning here. Remove it, or put the value in quotes.");
         }
+        if (start is Scalar { Style: ScalarStyle.Plain } plain)
+        {
+            RefuseOddLayout(plain);
+        }
         FileNode node = start switch
         {
             Scalar scalar => new TextNode(line, scalar.Value, isQuoted: scalar.Style != ScalarStyle.Plain || !scalar.Tag.IsEmpty),
@@ -105,6 +109,22 @@ internal sealed partial class YamlTree
             _anchors[start.Anchor] = node;
         }
         return node;
+    }
+
+    // YAML takes an odd space for a letter. So a line that is indented with it becomes a part of the value above, or a key of its own.
+    private void RefuseOddLayout(Scalar plain)
+    {
+        if (OddSpaces.Find(plain.Value) is null)
+        {
+            return;
+        }
+        foreach ((int index, string line) in _text[(int)plain.Start.Index..(int)plain.End.Index].Split('\n').Index())
+        {
+            if (OddSpaces.FindInLayout(line) is { } slip)
+            {
+                throw new FileMistake((int)plain.Start.Line + index, slip);
+            }
+        }
     }
 
     private ListNode ReadList(int line, int depth)

@@ -18,7 +18,7 @@ internal sealed class ApplyCommand(GlobalOptions globals, Terminal terminal)
     };
 
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only check the file, and print the difference" };
-    private readonly Option<bool> _prune = new("--prune") { Description = "Also delete what the file's sections do not list" };
+    private readonly Option<bool> _prune = new("--prune") { Description = "Also delete what the file has declared before, and no longer lists" };
     private readonly Option<OutputFormat> _output = Output.Option();
     private readonly Confirmation _confirmation = new(terminal);
 
@@ -58,10 +58,21 @@ internal sealed class ApplyCommand(GlobalOptions globals, Terminal terminal)
         await using StreamHouseClient client = await Session.OpenPatientlyAsync(parse, globals, ct);
         ApplyFileRequest request = new()
         {
-            Text = file.Text, SchemaFiles = { file.SchemaFiles.ToDictionary() }, Prune = parse.GetValue(_prune), DryRun = true,
+            Text = file.Text,
+            FileName = file.Name,
+            SchemaFiles = { file.SchemaFiles.ToDictionary() },
+            Prune = parse.GetValue(_prune),
+            DryRun = true,
         };
         ApplyFileResponse plan = await client.ApplyAsync(request, ct);
-        if (parse.GetValue(_dryRun) || plan.Problems.Count > 0 || plan.Changes.Count == 0)
+        if (request.Prune && !plan.PrunesOnlyDeclared)
+        {
+            throw new CommandException(
+                ExitCode.Failure, "This server is older, and would also prune what the file has never declared.", "Upgrade it, or leave out --prune.");
+        }
+
+        // A file that changes nothing is still sent, so that the server remembers what it declares.
+        if (parse.GetValue(_dryRun) || plan.Problems.Count > 0)
         {
             return plan;
         }

@@ -14,9 +14,17 @@ internal sealed class ApplyOutput(Terminal terminal, OutputFormat format, string
         {
             terminal.Error.WriteLine(FileMistake.Describe(file, warning.Line, $"warning: {warning.Message}"));
         }
+        if (result.HasMoreWarnings)
+        {
+            terminal.Error.WriteLine(FileMistake.Describe(file, 0, FileMistake.ListStops("warnings")));
+        }
         foreach (ApplyFileResponse.Types.Problem problem in result.Problems)
         {
             terminal.Error.WriteLine(FileMistake.Describe(file, problem.Line, problem.Message));
+        }
+        if (result.HasMoreProblems)
+        {
+            terminal.Error.WriteLine(FileMistake.Describe(file, 0, FileMistake.ListStops("problems")));
         }
         if (format == OutputFormat.Json)
         {
@@ -26,6 +34,8 @@ internal sealed class ApplyOutput(Terminal terminal, OutputFormat format, string
                 ["changes"] = new JsonArray([.. result.Changes.Select(JsonOf)]),
                 ["problems"] = new JsonArray([.. result.Problems.Select(JsonOf)]),
                 ["warnings"] = new JsonArray([.. result.Warnings.Select(JsonOf)]),
+                ["hasMoreProblems"] = result.HasMoreProblems,
+                ["hasMoreWarnings"] = result.HasMoreWarnings,
             });
             return;
         }
@@ -57,7 +67,7 @@ internal sealed class ApplyOutput(Terminal terminal, OutputFormat format, string
     {
         (0, _) when result.Changes.Count == 0 => "Nothing to change.",
         (0, _) => $"{(isDryRun ? "Would make" : "Made")} {Plural.Of(result.Changes.Count, "change")}.",
-        (var problems, 0) => $"streamctl: {Plural.Of(problems, "problem")}. The file was not applied.",
+        (var problems, 0) => $"streamctl: {(result.HasMoreProblems ? "More than " : "")}{Plural.Of(problems, "problem")}. The file was not applied.",
         (_, var done) => $"streamctl: Made {done} of {result.Changes.Count} changes. Remove the cause, and apply the file again.",
     };
 }

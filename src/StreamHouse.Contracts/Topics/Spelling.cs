@@ -18,6 +18,21 @@ public static class Spelling
         return nearest;
     }
 
+    /// <summary>Returns a sentence, with a space before it, if only the capital letters of a refused value are wrong. Otherwise it is empty.</summary>
+    /// <param name="value">The value. It can be a list with commas.</param>
+    /// <param name="normalize">Returns null for a refused value.</param>
+    /// <param name="choices">The accepted words, if some have capital letters.</param>
+    public static string AdviseCase(string value, Func<string, string?> normalize, params IEnumerable<string> choices)
+    {
+        ArgumentNullException.ThrowIfNull(value);
+        ArgumentNullException.ThrowIfNull(normalize);
+        IEnumerable<string> words = TopicSetting.Items(value)
+            .Select(word => choices.FirstOrDefault(choice => choice.Equals(word, StringComparison.OrdinalIgnoreCase)) ?? word.ToLowerInvariant());
+        string recased = string.Join(',', words);
+        bool differsInCase = !TopicSetting.Items(recased).SequenceEqual(TopicSetting.Items(value));
+        return differsInCase && normalize(recased) is not null ? $" Capital letters matter: write '{recased}'." : "";
+    }
+
     // The number of characters to insert, delete or replace (Levenshtein distance).
     private static int Distance(string a, string b)
     {

@@ -70,8 +70,8 @@ public sealed partial record TopicSetting(string Name, TopicSettingKind Kind, st
     public string Parse(string value)
     {
         ArgumentNullException.ThrowIfNull(value);
-        return Normalize(value.Trim())
-            ?? throw new BrokerException(BrokerErrorCode.InvalidConfig, $"Setting '{Name}' is '{value}'. It must be {Accepted}.");
+        return Normalize(value.Trim()) ?? throw new BrokerException(
+            BrokerErrorCode.InvalidConfig, $"Setting '{Name}' is '{value}'. It must be {Accepted}.{Spelling.AdviseCase(value, Normalize, Choices)}");
     }
 
     /// <summary>Splits the value of a list.</summary>

@@ -4,10 +4,12 @@ using StreamHouse.Contracts;
 using StreamHouse.FrontEnds.Grpc.Security;
 using StreamHouse.Hosting.Applying.Plans;
 using StreamHouse.Hosting.Applying.Reading;
+using StreamHouse.Hosting.Applying.Remembering;
 using StreamHouse.Hosting.Engines;
 using StreamHouse.Registry.Access;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Rules;
 using StreamHouse.Services.Security.Web;
 
 namespace StreamHouse.Hosting.Applying;
@@ -21,21 +23,31 @@ internal sealed class ApplyService(IBroker broker, RegistryParts registry, Other
 
     public override Task<ApplyFileResponse> ApplyFile(ApplyFileRequest request, ServerCallContext context) => InTurnAsync(context, async caller =>
     {
-        Plan plan = new(broker, registry, caller, context.CancellationToken) { Prunes = request.Prune };
-        await new Declaration(new ApplyFile(request.Text, request.SchemaFiles)).PlanAsync(plan);
+        Declaration declaration = new(new ApplyFile(request.Text, request.SchemaFiles) { Name = request.FileName });
+        FileMemory memory = declaration.OpenMemory(caller.Access, otherGroups.Own, isOfStart: false);
+        Plan plan = new(broker, registry, caller, memory, context.CancellationToken) { Prunes = request.Prune };
+        await declaration.PlanAsync(plan);
         await plan.TryAsync(default, _ => Losses.AddOfOtherGroupsAsync(plan, otherGroups));
         HashSet<Change> done = request.DryRun ? [] : await MakeAsync(plan, [.. request.AcceptedLosses]);
+        if (!request.DryRun && (plan.Problems.Count == 0 || done.Count > 0))
+        {
+            await declaration.RememberAsync(plan);
+        }
         return new ApplyFileResponse
         {
             Changes = { plan.Changes.Select(change => MessageOf(change, done.Contains(change))) },
             Problems = { MessagesOf(plan.Problems) },
             Warnings = { MessagesOf(plan.Warnings) },
+            HasMoreProblems = declaration.HasMoreMistakes || plan.Problems.Count > Mistakes.CountMax,
+            HasMoreWarnings = plan.Warnings.Count > Mistakes.CountMax,
+            PrunesOnlyDeclared = true,
         };
     });
 
     public override Task<ExportFileResponse> ExportFile(ExportFileRequest request, ServerCallContext context) => InTurnAsync(context, async caller =>
     {
-        Plan plan = new(broker, registry, caller, context.CancellationToken);
+        FileMemory none = new(caller.Access, new AppliedFile(Name: "", otherGroups.Own, IsOfStart: false), version: "");
+        Plan plan = new(broker, registry, caller, none, context.CancellationToken);
         string json = (await Declaration.ExportAsync(plan)).ToJsonString();
         return new ExportFileResponse { Json = json, Warnings = { plan.Warnings.Select(warning => warning.Message) } };
     });

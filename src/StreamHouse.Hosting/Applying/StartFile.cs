@@ -3,6 +3,7 @@ using StreamHouse.ApplyFiles;
 using StreamHouse.Contracts;
 using StreamHouse.Hosting.Applying.Plans;
 using StreamHouse.Hosting.Applying.Reading;
+using StreamHouse.Hosting.Applying.Remembering;
 using StreamHouse.Hosting.Engines;
 using StreamHouse.Services.Health;
 using StreamHouse.Services.Metrics;
@@ -14,7 +15,7 @@ namespace StreamHouse.Hosting.Applying;
 
 /// <summary>
 /// Applies the file of the setting <c>Apply</c>. Only a mistake in the file stops the start. A change that the server refuses, or that can lose
-/// records, is skipped with a warning.
+/// records, is skipped with a warning. Nothing is pruned but the rights that the file has dropped.
 /// </summary>
 internal sealed class StartFile(string path, Declaration declaration, ILogger log) : IAsyncDisposable
 {
@@ -23,6 +24,7 @@ internal sealed class StartFile(string path, Declaration declaration, ILogger lo
 
     private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stop = new();
+    private readonly HashSet<string> _loggedWarnings = [];
     private Task _running = Task.CompletedTask;
     private HashSet<string> _warned = [];
 
@@ -44,7 +46,8 @@ internal sealed class StartFile(string path, Declaration declaration, ILogger lo
             Declaration declaration = new(ApplyFile.Load(path));
             declaration.ParseSchemas();
             string[] mistakes = [.. declaration.Mistakes.Select(mistake => Describe(path, mistake))];
-            return mistakes.Length == 0 ? new StartFile(path, declaration, log) : throw Refuse(mistakes);
+            return mistakes.Length == 0 ? new StartFile(path, declaration, log)
+                : throw Refuse(declaration.HasMoreMistakes ? [.. mistakes, FileMistake.ListStops("problems")] : mistakes);
         }
         catch (FileMistake e)
         {
@@ -90,7 +93,6 @@ internal sealed class StartFile(string path, Declaration declaration, ILogger lo
         try
         {
             Plan plan = await AttemptAsync(engine, only: null, ct);
-            plan.Warnings.ForEach(warning => log.ApplyWarns(Describe(path, warning)));
             for (TimeSpan pause = TimeSpan.FromSeconds(1); Report(plan); pause = pause * 2 < PauseMax ? pause * 2 : PauseMax)
             {
                 _released.TrySetResult();
@@ -124,7 +126,12 @@ internal sealed class StartFile(string path, Declaration declaration, ILogger lo
     private async Task<Plan> MakeAsync(Engine engine, IReadOnlySet<Entry>? only, CancellationToken ct)
     {
         Caller server = new(engine.Access, Login.Server, new Origin(FrontEnd.Grpc, IPAddress.Loopback, "--apply"));
-        Plan plan = new(engine.Broker, engine.Registry.Parts, server, ct) { Only = only };
+        FileMemory memory = declaration.OpenMemory(engine.Access, engine.OtherGroups.Own, isOfStart: true);
+        Plan plan = new(engine.Broker, engine.Registry.Parts, server, memory, ct) { Only = only };
+        if (!await plan.TryAsync(default, _ => memory.NoteStartAsync(engine.Broker.NodeId ?? 0, ct)))
+        {
+            return plan;
+        }
         await declaration.PlanAsync(plan);
         foreach (Change change in plan.Changes)
         {
@@ -137,12 +144,17 @@ internal sealed class StartFile(string path, Declaration declaration, ILogger lo
                 log.AppliedChange(change.Description);
             }
         }
+        await declaration.RememberAsync(plan);
         return plan;
     }
 
     // Returns whether to try again.
     private bool Report(Plan plan)
     {
+        foreach (string warning in plan.Warnings.Select(warning => Describe(path, warning)).Where(_loggedWarnings.Add))
+        {
+            log.ApplyWarns(warning);
+        }
         Skipped = [.. plan.Problems.Select(problem => Describe(path, problem))];
         foreach ((Problem problem, string text) in plan.Problems.Zip(Skipped).Where(pair => !_warned.Contains(pair.Second)))
         {

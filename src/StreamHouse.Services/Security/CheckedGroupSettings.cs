@@ -66,8 +66,9 @@ internal sealed class CheckedGroupSettings(IBroker broker)
             TopicConfigOperation.Append => string.Join(',', GroupSetting.EntriesOf(present).Union(GroupSetting.EntriesOf(given))),
             _ => string.Join(',', GroupSetting.EntriesOf(present).Except(GroupSetting.EntriesOf(given))),
         };
-        return setting.Normalize(value)
-            ?? throw Invalid($"Setting '{setting.Name}' is '{AuditEvent.Shorten(value, TopicName.LengthMax)}'. It must be {setting.Accepts}.");
+        return setting.Normalize(value) ?? throw Invalid(
+            $"Setting '{setting.Name}' is '{AuditEvent.Shorten(value, TopicName.LengthMax)}'. It must be {setting.Accepts}."
+            + Spelling.AdviseCase(value, setting.Normalize));
     }
 
     private static BrokerException Invalid(string message) => new(BrokerErrorCode.InvalidConfig, message);

@@ -86,23 +86,17 @@ internal sealed class CheckedRules(Caller caller)
         return Rules.Current.Acls.All;
     }
 
-    /// <summary>Adds all ACLs or none. One that a mirror has copied becomes a local one.</summary>
-    public Task AddAclsAsync(IReadOnlyList<Acl> acls, CancellationToken ct)
-    {
-        DemandWithLogins(RightTo.ChangeAcls);
-        foreach (Acl acl in acls)
-        {
-            acl.ThrowIfInvalid();
-        }
-        return ChangeAclsAsync(
-            AuditAction.AddAcl, rules => acls.Distinct().Where(acl => rules.Find(Rule.IdOf(acl)) is null or { CopiedFor: not null }), ct);
-    }
+    /// <summary>Adds all ACLs or none. One that a mirror has copied, or that a file has granted, then stays without them.</summary>
+    public Task AddAclsAsync(IReadOnlyList<Acl> acls, CancellationToken ct) => AddAclsAsync(acls, isByHand: true, ct);
+
+    /// <summary>Adds the ACLs of a file, all or none.</summary>
+    public Task AddDeclaredAclsAsync(IReadOnlyList<Acl> acls, CancellationToken ct) => AddAclsAsync(acls, isByHand: false, ct);
 
     /// <summary>Removes ACLs, and returns them.</summary>
     public Task<IReadOnlyList<Acl>> RemoveAclsAsync(Func<Acl, bool> isSelected, CancellationToken ct)
     {
         DemandWithLogins(RightTo.ChangeAcls);
-        return ChangeAclsAsync(AuditAction.RemoveAcl, rules => rules.Acls.All.Where(isSelected), ct);
+        return ChangeAclsAsync(AuditAction.RemoveAcl, rules => rules.Acls.All.Where(isSelected), changes => changes.Remove, ct);
     }
 
     public IReadOnlyList<Quota> ListQuotas()
@@ -201,13 +195,27 @@ internal sealed class CheckedRules(Caller caller)
                 changes),
             ct));
 
-    private async Task<IReadOnlyList<Acl>> ChangeAclsAsync(AuditAction action, Func<AccessRules, IEnumerable<Acl>> select, CancellationToken ct)
+    private Task<IReadOnlyList<Acl>> AddAclsAsync(IReadOnlyList<Acl> acls, bool isByHand, CancellationToken ct)
+    {
+        DemandWithLogins(RightTo.ChangeAcls);
+        foreach (Acl acl in acls)
+        {
+            acl.ThrowIfInvalid();
+        }
+        return ChangeAclsAsync(
+            AuditAction.AddAcl, rules => acls.Distinct().Where(acl => IsNew(rules.Find(Rule.IdOf(acl)))),
+            changes => isByHand ? changes.PutByHand : changes.Put, ct);
+
+        bool IsNew(Rule? stored) => stored is null or { CopiedFor: not null } || (isByHand && stored.IsByHand != true);
+    }
+
+    private async Task<IReadOnlyList<Acl>> ChangeAclsAsync(
+        AuditAction action, Func<AccessRules, IEnumerable<Acl>> select, Func<RuleChanges, Action<Acl>> change, CancellationToken ct)
     {
         List<Acl> changed = [];
         try
         {
-            await Rules.ChangeAsync(
-                (rules, changes) => (changed = [.. select(rules)]).ForEach(action == AuditAction.AddAcl ? changes.Put : changes.Remove), ct);
+            await Rules.ChangeAsync((rules, changes) => (changed = [.. select(rules)]).ForEach(change(changes)), ct);
         }
         catch (BrokerException e)
         {

@@ -34,12 +34,12 @@ public sealed class AgentGroupApplyTests
 
         foreach (string file in empty)
         {
-            ShouldAsk(await ApplyAsync(staging, file, "--prune"), "the default agent group");
+            (await ApplyAsync(staging, file, "--prune", "--yes")).Output.ShouldBeEmpty();
             ShouldAsk(await ApplyAsync(production, file, "--prune"), "the agent group 'staging'");
         }
 
         (await ApplyAsync(production, Shared)).Error.Trim().ShouldBe("Nothing to change.");
-        (await ApplyAsync(staging, string.Join('\n', empty), "--prune", "--yes")).Lines.Length.ShouldBe(3);
+        (await ApplyAsync(production, string.Join('\n', empty), "--prune", "--yes")).Lines.Length.ShouldBe(3);
 
         static void ShouldAsk(CliRun run, string group)
         {
@@ -52,6 +52,6 @@ public sealed class AgentGroupApplyTests
     {
         Dictionary<string, string> variables =
             new() { ["STREAMHOUSE_ADDR"] = server.Endpoints.Grpc, ["STREAMHOUSE_USER"] = "admin", ["STREAMHOUSE_PASSWORD"] = Password };
-        return CliRun.RunWithAsync(variables.GetValueOrDefault, Encoding.UTF8.GetBytes(file), ["apply", "-f", "-", .. options], Ct);
+        return CliRun.RunWithAsync(variables.GetValueOrDefault, Encoding.UTF8.GetBytes($"name: shop\n{file}"), ["apply", "-f", "-", .. options], Ct);
     }
 }

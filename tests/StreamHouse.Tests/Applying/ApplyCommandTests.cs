@@ -76,7 +76,7 @@ public sealed class ApplyCommandTests : ApplyRig
     public async Task Every_loss_needs_consent()
     {
         await ApplyAsync("topics: [{name: orders, settings: {retention.ms: forever}}]");
-        ApplyFileRequest whileEmpty = new() { Text = "topics: []", Prune = true, DryRun = true };
+        ApplyFileRequest whileEmpty = new() { Text = "topics: []", FileName = "s.yaml", Prune = true, DryRun = true };
         (await Client.ApplyAsync(whileEmpty, Ct)).Changes.Single().Loss.ShouldBeEmpty();
         await RunAsync("produce orders --key k one two");
         string before = await ExportAsync();
@@ -98,9 +98,53 @@ public sealed class ApplyCommandTests : ApplyRig
     }
 
     [Fact]
+    public async Task More_partitions_need_consent_once_the_topic_has_records()
+    {
+        await ApplyAsync("topics: [{name: keyed, partitions: 1}]");
+        await ApplyAsync("topics: [{name: keyed, partitions: 2}]");
+        await RunAsync("produce keyed --key k one");
+
+        CommandRun refused = await ApplyAsync("topics: [{name: keyed, partitions: 3}]", exits: ExitCode.Failure);
+
+        refused.Error.ShouldMatch("(?s)move the keys of keyed, which has 1 record.*--yes");
+        (await Client.Admin.GetTopicAsync("keyed", Ct)).Topic.Partitions.ShouldBe(2);
+        (await RunAsync("apply -f @s.yaml --yes")).Output.ShouldContain("partitions 2 -> 3");
+    }
+
+    [Fact]
+    public async Task One_server_takes_the_file_of_a_cluster()
+    {
+        const string File = "topics: [{name: a, replicationFactor: 3}, {name: b, durability: quorum, replicationFactor: 3}]";
+
+        CommandRun first = await ApplyAsync(File);
+
+        first.Lines.ShouldBe(["create topic a", "create topic b"]);
+        first.Error.ShouldContain("The factor is ignored");
+        (await ApplyAsync(File)).Output.ShouldBeEmpty();
+        await ApplyAsync("topics: [{name: c, durability: object, replicationFactor: 3}]", exits: ExitCode.Usage);
+    }
+
+    [Theory]
+    [InlineData("- {name: t#, partitions: none}", 100, false, ExitCode.Usage)]
+    [InlineData("- {name: t#, partitions: none}", 101, true, ExitCode.Usage)]
+    [InlineData("- {name: t#, durability: object, replicationFactor: 2}", 101, true, ExitCode.Usage)]
+    [InlineData("- {name: t#, partitions: 1, replicationFactor: 3}", 101, true, 0)]
+    public async Task List_that_stops_says_so(string entry, int count, bool stops, int exits)
+    {
+        IEnumerable<string> entries = Enumerable.Range(0, count).Select(i => entry.Replace("#", $"{i}", StringComparison.Ordinal));
+
+        string error = (await ApplyAsync($"topics:\n{string.Join('\n', entries)}", "--dry-run", exits)).Error;
+
+        error.ShouldContain("s.yaml:101: ");
+        error.ShouldNotContain("s.yaml:102: ");
+        error.Contains("s.yaml: The list stops here", StringComparison.Ordinal).ShouldBe(stops);
+    }
+
+    [Fact]
     public async Task Prune_deletes_only_in_the_sections_of_the_file()
     {
         const string Empty = "settings: {}\nschemas: []\ntopics: []\nmirrors: []\nqueues: []\nquotas: []\n";
+        await ApplyAsync("topics: [{name: orders}]");
         await ApplyAsync(Sample);
         await Client.Admin.CreateTopicAsync(new NewTopic("__internal"), Ct);
 
@@ -120,7 +164,7 @@ public sealed class ApplyCommandTests : ApplyRig
         await using EmbeddedServer server = await TestSite.Quiet.With(Logins).With($"Apply={SamplePath}").StartEmbeddedAsync();
         Use(server.Endpoints.Grpc, "admin");
         await RunAsync("user add ci", Password);
-        (await ApplyAsync(Sample, "--prune")).Output.ShouldBeEmpty();
+        (await ApplyAsync($"name: streams.yaml\n{Sample}", "--prune")).Output.ShouldBeEmpty();
         (await ExportAsync()).ShouldNotContain(Password);
         await ExportShouldChangeNothingAsync();
 
@@ -136,6 +180,7 @@ public sealed class ApplyCommandTests : ApplyRig
         (await ApplyAsync("rights: []", "--prune", ExitCode.Usage)).Error.ShouldContain("lock out 'ci'");
         (await ApplyAsync("rights: [{user: ci, deny: all, cluster: true}]", exits: ExitCode.Usage)).Error.ShouldContain("lock out 'ci'");
         await ApplyAsync("rights: [{user: ci, allow: alter, cluster: true}]", "--prune");
+        await ApplyAsync("name: streams.yaml\nrights: []", "--prune");
         (await RunAsync("acl list -o json")).Json.AsArray().Select(acl => $"{acl!["principal"]} {acl["operation"]}")
             .ShouldBe(["User:ci create", "User:ci describe", "User:ci alter"]);
     }

@@ -21,6 +21,21 @@ public sealed class FileMistakeTests
     [InlineData("\uFEFFtopics:\r\n  - name: a\r\n    partition: 3\r\n", 3, "Did you mean 'partitions'?")]
     [InlineData("# a\nsettings:\n\tbalance: off\n\tnum.partitions: 2", 3, "tab")]
     [InlineData("settings:\n  balance:\u00A0off\n  num.partitions: 2", 2, "no-break space")]
+    [InlineData(Topic + "\u00A0\u00A0\u00A0\u00A0partitions: 3", 3, "no-break space (U+00A0)")]
+    [InlineData(Topic + "    partitions:\u00A03\n  - name: b", 3, "no-break space")]
+    [InlineData(Topic + "    partitions: 3\n     \u00A0durability: object", 4, "no-break space")]
+    [InlineData(Topic + "  -\u00A0name: b", 3, "no-break space")]
+    [InlineData(Topic + "\u00A0\n  - name: b", 3, "no-break space")]
+    [InlineData(Topic + "\n\n      \u00A0# a note\n", 5, "no-break space")]
+    [InlineData("topics:\n  - name:\u00A0a\n    partitions: 3", 2, "no-break space")]
+    [InlineData("topics:\u00A0\n  - name: a", 1, "no-break space")]
+    [InlineData("# a\u00A0note\ntopics:\n\u202F\u202F- name: a", 3, "no-break space (U+202F)")]
+    [InlineData(Topic + "\u3000\u3000partitions: 3", 3, "typographic space")]
+    [InlineData("{\"topics\": [\n\u00A0{\"name\": \"a\"}]}", 2, "no-break space")]
+    [InlineData(Topic + "    settings: {cleanup.policy: Compact}", 3, "Capital letters matter: write 'compact'.")]
+    [InlineData(Topic + "    settings: {cleanup.policy: [compact, DELETE]}", 3, "write 'compact,delete'")]
+    [InlineData(Topic + "    settings: {message.timestamp.type: logappendtime}", 3, "write 'LogAppendTime'")]
+    [InlineData("queues: [{topic: a, group: g, settings: {share.auto.offset.reset: Earliest}}]", 1, "write 'earliest'")]
     [InlineData("```yaml\ntopics: []\n```", 1, "Markdown")]
     [InlineData(Topic + "    partitions: 010", 3, "octal")]
     [InlineData(Topic + "    partitions: 1.000", 3, "whole number")]
@@ -63,6 +78,9 @@ public sealed class FileMistakeTests
     [Fact]
     public void Each_unknown_key_of_an_entry_is_named() => MistakesOf(Topic + "    partitons: 3\n    retention.ms: 3d").ShouldBe(
         ["3: There is no key 'partitons' here. Did you mean 'partitions'?", "4: There is no key 'retention.ms' here. Move it under 'settings'."]);
+
+    [Fact]
+    public void No_break_space_inside_a_text_or_a_comment_is_no_mistake() => MistakesOf("# a\u00A0note\n" + Schema + "10\u00A0km").ShouldBeEmpty();
 
     [Fact]
     public void Files_beyond_the_limits_are_refused()

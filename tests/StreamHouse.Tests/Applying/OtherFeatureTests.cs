@@ -19,7 +19,7 @@ public sealed class OtherFeatureTests : ApplyRig
     [Fact]
     public async Task Prune_keeps_the_dead_letters_of_handlers()
     {
-        await RunAsync("topic create orders.billing.dead-letters");
+        await ApplyAsync("topics: [{name: orders.billing.dead-letters}]");
         await RunAsync("produce orders.billing.dead-letters one");
 
         (await ApplyAsync(OnlyOrders, "--prune --yes")).Output.ShouldBeEmpty();
@@ -28,8 +28,10 @@ public sealed class OtherFeatureTests : ApplyRig
     [Fact]
     public async Task Prune_keeps_the_dead_letters_of_a_queue_as_long_as_the_queue()
     {
-        await RunAsync("topic create dead -c errors.deadletterqueue.group.enable=true");
-        await RunAsync("queue create orders mailer -c errors.deadletterqueue.topic.name=dead");
+        await ApplyAsync("""
+            topics: [{name: orders}, {name: dead, settings: {errors.deadletterqueue.group.enable: true}}]
+            queues: [{topic: orders, group: mailer, settings: {errors.deadletterqueue.topic.name: dead}}]
+            """);
 
         (await ApplyAsync(OnlyOrders, "--prune")).Output.ShouldBeEmpty();
         (await ApplyAsync("topics: []", "--prune --dry-run -o json")).Json["changes"]!.AsArray().Count.ShouldBe(2);
@@ -39,6 +41,7 @@ public sealed class OtherFeatureTests : ApplyRig
     [Fact]
     public async Task Prune_asks_before_an_empty_topic_takes_its_queue_along()
     {
+        await ApplyAsync(OnlyOrders);
         await RunAsync("queue create orders mailer");
 
         (await ApplyAsync("topics: []", "--prune", ExitCode.Failure)).Error.ShouldContain("orders with its queues");

@@ -111,5 +111,6 @@ public sealed class StartFileTests : ApplyRig
         (await ApplyAsync("topics: [{name: payments, replicationFactor: 1}]", exits: 1)).Error.ShouldContain("deletes replicas");
         (await RunAsync("apply -f @s.yaml --yes")).Output.ShouldContain("replicationFactor 3 -> 1");
         (await RunAsync("apply -f @s.yaml")).Output.ShouldBeEmpty();
+        (await ApplyAsync("topics: [{name: notes, durability: local}]")).Lines.ShouldBe(["create topic notes"]);
     }
 }

@@ -27,6 +27,9 @@ internal sealed record Change(Place Place, Verb Verb, string Kind, string Name, 
     /// <summary>Whether the step deletes something that all agent groups of a fleet share.</summary>
     public bool DeletesShared { get; init; }
 
+    /// <summary>The claims of what the step prunes.</summary>
+    public IReadOnlyList<string> Pruned { get; init; } = [];
+
     /// <summary>Changes with the same batch are made together, when the first of them is. Null for a change of its own.</summary>
     public object? Batch { get; init; }
 

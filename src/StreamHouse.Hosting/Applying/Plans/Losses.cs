@@ -21,6 +21,10 @@ internal static class Losses
         CauseOf(topic.Config, after) is { } cause && await CountAsync(plan, topic) is { } records
             ? $"{cause} can delete records of {topic.Name}, which has {records}." : null;
 
+    public static async Task<string?> OfPartitionsAsync(Plan plan, TopicDescription topic) => await CountAsync(plan, topic) is { } records
+        ? $"More partitions move the keys of {topic.Name}, which has {records}. A key's new records can then be read before its old ones."
+        : null;
+
     /// <summary>Retention spares unfinished records for their group's longest delay. That setting applies to all queues of the group.</summary>
     public static async Task<string?> OfDelayAsync(
         Plan plan, string group, IReadOnlyDictionary<string, string> present, IReadOnlyDictionary<string, string?> changes)

@@ -2,6 +2,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Queues;
 using StreamHouse.Hosting.Applying.Reading;
+using StreamHouse.Hosting.Applying.Remembering;
 using StreamHouse.Registry.Access;
 using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security;
@@ -9,7 +10,7 @@ using StreamHouse.Services.Security;
 namespace StreamHouse.Hosting.Applying.Plans;
 
 /// <summary>The difference between a file and a server, for one caller. Nothing changes until <see cref="MakeAsync"/>.</summary>
-internal sealed class Plan(IBroker broker, RegistryParts registry, Caller caller, CancellationToken ct)
+internal sealed class Plan(IBroker broker, RegistryParts registry, Caller caller, FileMemory memory, CancellationToken ct)
 {
     private RegistryPreview? _schemas;
     private IReadOnlyList<MirrorStatus>? _mirrors;
@@ -25,7 +26,12 @@ internal sealed class Plan(IBroker broker, RegistryParts registry, Caller caller
 
     public RegistryParts Registry => registry;
 
+    public FileMemory Memory => memory;
+
     public bool Prunes { get; init; }
+
+    /// <summary>Whether something is not pruned because the file has never declared it.</summary>
+    public bool SparesUndeclared { get; private set; }
 
     /// <summary>The entries to plan. Null for all.</summary>
     public IReadOnlySet<Entry>? Only { get; init; }
@@ -72,6 +78,28 @@ internal sealed class Plan(IBroker broker, RegistryParts registry, Caller caller
         return _queues.Where(queue => !PlannedQueues.Contains((queue.Topic.Name, queue.Group)));
     }
 
+    /// <summary>Whether to prune something that the file does not list. It must have declared it before, and no other file may still do so.</summary>
+    /// <param name="place">The place of a warning.</param>
+    /// <param name="claim">The thing.</param>
+    /// <param name="what">The thing for people, such as <c>topic 'orders'</c>.</param>
+    public bool MayPrune(Place place, string claim, string what) => Prunes && IsDropped(place, claim, what);
+
+    /// <summary>Like <see cref="MayPrune"/>, but also for a plan that does not prune.</summary>
+    public bool IsDropped(Place place, string claim, string what)
+    {
+        if (!memory.Owns(claim))
+        {
+            SparesUndeclared = true;
+            return false;
+        }
+        if (memory.FindOtherFile(claim) is { } other)
+        {
+            Warn(place, $"The {what} stays, because the file '{other}' declares it too.");
+            return false;
+        }
+        return true;
+    }
+
     public void Warn(Place place, string message) => Warnings.Add(new Problem(place, BrokerErrorCode.None, message));
 
     public void Refuse(Place place, string message) => Problems.Add(new Problem(place, BrokerErrorCode.InvalidRequest, message));
@@ -92,5 +120,9 @@ internal sealed class Plan(IBroker broker, RegistryParts registry, Caller caller
         }
     }
 
-    public Task<bool> MakeAsync(Change change) => TryAsync(change.Place, _ => change.MakeAsync());
+    public Task<bool> MakeAsync(Change change) => TryAsync(change.Place, async _ =>
+    {
+        await change.MakeAsync();
+        memory.Forget(change.Pruned);
+    });
 }

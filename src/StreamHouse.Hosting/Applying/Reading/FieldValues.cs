@@ -114,10 +114,9 @@ internal static partial class FieldValues
 
     public static FileMistake Unknown(this Field field, IEnumerable<string> keys) => new(
         field.Line,
-        field.Key.Any(c => c is '\u00A0' or '\u200B' or '\uFEFF')
-            ? "The line has a no-break space or an invisible character. Replace it with a plain space."
-            : field.Key.Contains('.') && keys.Contains("settings") ? $"There is no key '{field.Key}' here. Move it under 'settings'."
-            : $"There is no key '{field.Key}' here. {Suggest(field.Key, keys)}");
+        OddSpaces.Find(field.Key) ?? (field.Key.Contains('.') && keys.Contains("settings")
+            ? $"There is no key '{field.Key}' here. Move it under 'settings'."
+            : $"There is no key '{field.Key}' here. {Suggest(field.Key, keys)}"));
 
     private static string Suggest(string word, IEnumerable<string> known) =>
         Spelling.Nearest(word.ToLowerInvariant(), known) is { } nearest ? $"Did you mean '{nearest}'?" : $"Use {string.Join(", ", known)}.";

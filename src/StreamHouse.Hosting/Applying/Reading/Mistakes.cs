@@ -15,12 +15,15 @@ internal sealed class Mistakes
 
     public IReadOnlyList<FileMistake> Found => _found;
 
+    /// <summary>Whether the reading has stopped before the file's end.</summary>
+    public bool HasMore { get; private set; }
+
     /// <summary>Runs a step, and notes its mistake. It skips the step if there are enough already.</summary>
     public void Try(Action read)
     {
         try
         {
-            if (_found.Count < CountMax && _failures < FailuresMax)
+            if (!HasMore)
             {
                 read();
             }
@@ -28,7 +31,9 @@ internal sealed class Mistakes
         catch (FileMistake mistake)
         {
             _failures++;
-            if (!_found.Exists(known => known.Line == mistake.Line && known.Message == mistake.Message))
+            bool isNew = !_found.Exists(known => known.Line == mistake.Line && known.Message == mistake.Message);
+            HasMore |= _failures > FailuresMax || (isNew && _found.Count == CountMax);
+            if (isNew && !HasMore)
             {
                 _found.Add(mistake);
             }

@@ -6,6 +6,7 @@ using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Hosting.Applying.Plans;
 using StreamHouse.Hosting.Applying.Reading;
+using StreamHouse.Hosting.Applying.Remembering;
 using StreamHouse.PlainText;
 using StreamHouse.Services.Security.Rights;
 
@@ -25,8 +26,9 @@ internal sealed class MirrorSection()
         Dictionary<string, Problem> failedLinks = [];
 
         // Patterns come last, because they would take the names of single mirrors.
-        foreach ((Entry entry, MirrorRequest wanted) in EntriesOf(plan).OrderBy(pair => pair.Wanted.Topic is null))
+        foreach ((Entry entry, MirrorRequest declared) in EntriesOf(plan).OrderBy(pair => pair.Wanted.Topic is null))
         {
+            MirrorRequest wanted = declared with { Durability = TopicSection.Fit(plan, entry, NameOf(declared), declared.Durability) };
             if (wanted.Topic is { } name && !plan.DeclaredTopics.Add(name))
             {
                 plan.Refuse(Place.Of(entry), $"'{name}' is also under 'topics'. A mirror creates its own topic, so remove one of them.");
@@ -52,22 +54,50 @@ internal sealed class MirrorSection()
         List<MirrorRequest> wanted = [.. Entries.Select(pair => pair.Wanted)];
         foreach (MirrorRequest pattern in (await ListPatternsAsync(plan)).ExceptBy(wanted.Select(NameOf), NameOf))
         {
+            string claim = Claim.OfPattern(plan.Memory.AgentGroup, pattern.Link, pattern.Pattern!);
+            if (!plan.MayPrune(section, claim, NameOf(pattern)))
+            {
+                continue;
+            }
             plan.Caller.Demand(RightTo.ChangeMirrors);
             plan.Changes.Add(new Change(
                 section, Verb.Delete, "pattern", pattern.Pattern!, $"link {pattern.Link}",
-                () => plan.Checked.Mirrors.DeletePatternAsync(pattern.Link, pattern.Pattern!, plan.Cancellation)));
+                () => plan.Checked.Mirrors.DeletePatternAsync(pattern.Link, pattern.Pattern!, plan.Cancellation))
+            {
+                Pruned = [claim],
+            });
         }
         foreach (MirrorStatus mirror in await ListSingleAsync(plan, wanted, (_, _) => true))
         {
             string name = mirror.Topic;
             bool stays = plan.DeclaredTopics.Contains(name) || plan.UsedTopics.Contains(name) || mirror.State == MirrorState.Promoting;
-            if (!stays && plan.Broker.Topics.Find(name) is { } topic)
+            if (!stays && plan.Broker.Topics.Find(name) is { } topic && plan.MayPrune(section, Claim.OfMirror(topic), $"mirror '{name}'"))
             {
                 plan.Caller.Demand(RightTo.ChangeMirrors);
                 plan.Changes.Add(new Change(section, Verb.Delete, "mirror", name, "", () => plan.Checked.Mirrors.DeleteAsync(name, plan.Cancellation))
                 {
                     Loss = await Losses.OfDeletionAsync(plan, topic),
+                    Pruned = [Claim.OfMirror(topic)],
                 });
+            }
+        }
+    }
+
+    public override IEnumerable<string> ListClaims(Plan plan)
+    {
+        foreach ((Entry entry, MirrorRequest wanted) in Entries.Where(_ => plan.Caller.May(RightTo.ChangeMirrors)))
+        {
+            if (wanted.Pattern is { } pattern)
+            {
+                yield return Claim.OfPattern(plan.Memory.AgentGroup, wanted.Link, pattern);
+            }
+            else if (plan.Broker.Topics.Find(wanted.Topic!) is { } topic)
+            {
+                yield return Claim.OfMirror(topic);
+            }
+            if (entry["bytesPerSecond"] is not null && ClaimOfLimit(plan, wanted) is { } limit)
+            {
+                yield return limit;
             }
         }
     }
@@ -147,13 +177,28 @@ internal sealed class MirrorSection()
     private static Dictionary<string, string> OptionsOf(Plan plan, MirrorRequest mirror) =>
         Export(plan, mirror).Skip(1).ToDictionary(option => option.Key, option => option.Value!.ToString());
 
+    private static string? ClaimOfLimit(Plan plan, MirrorRequest mirror)
+    {
+        if (mirror.Pattern is { } pattern)
+        {
+            return Claim.OfPatternLimit(plan.Memory.AgentGroup, mirror.Link, pattern);
+        }
+        return plan.Broker.Topics.Find(mirror.Topic!) is { } topic ? Claim.OfMirrorLimit(topic) : null;
+    }
+
+    private static bool PrunesLimit(Plan plan, Entry entry, MirrorRequest present) => present.BytesPerSecond > 0
+        && ClaimOfLimit(plan, present) is { } claim && plan.MayPrune(Place.Of(entry), claim, $"limit of '{present.Topic ?? present.Pattern}'");
+
+    private static string[] PrunedLimitOf(Plan plan, Entry entry, MirrorRequest wanted) =>
+        wanted.BytesPerSecond == 0 && entry["bytesPerSecond"] is null && ClaimOfLimit(plan, wanted) is { } claim ? [claim] : [];
+
     // An option that the file leaves out stays as it is.
     private static MirrorRequest Complete(Plan plan, Entry entry, MirrorRequest wanted, MirrorRequest present) => wanted with
     {
         Link = IsSame(wanted.Link, present.Link) ? present.Link : wanted.Link,
         Groups = wanted.Groups ?? present.Groups,
         CopiesAcls = entry["acls"] is null ? present.CopiesAcls : wanted.CopiesAcls,
-        BytesPerSecond = entry["bytesPerSecond"] is null && !plan.Prunes ? present.BytesPerSecond : wanted.BytesPerSecond,
+        BytesPerSecond = entry["bytesPerSecond"] is null && !PrunesLimit(plan, entry, present) ? present.BytesPerSecond : wanted.BytesPerSecond,
         Durability = wanted.Durability ?? present.Durability,
     };
 
@@ -183,7 +228,7 @@ internal sealed class MirrorSection()
 
     private static async Task PlanOptionsAsync(Plan plan, Entry entry, MirrorRequest wanted, Dictionary<string, string> present)
     {
-        SortedDictionary<string, string?> changes = Shown.Difference(present, OptionsOf(plan, wanted), prunes: true);
+        SortedDictionary<string, string?> changes = Shown.Difference(present, OptionsOf(plan, wanted), prunes: _ => true);
         if (changes.Count == 0)
         {
             return;
@@ -202,7 +247,10 @@ internal sealed class MirrorSection()
             plan.Caller.Demand(RightTo.ChangeMirrors);
             plan.Changes.Add(new Change(
                 Place.Of(entry), Verb.Alter, "mirror", topic, details,
-                () => plan.Checked.Mirrors.LimitAsync(topic, wanted.BytesPerSecond, plan.Cancellation)));
+                () => plan.Checked.Mirrors.LimitAsync(topic, wanted.BytesPerSecond, plan.Cancellation))
+            {
+                Pruned = PrunedLimitOf(plan, entry, wanted),
+            });
         }
     }
 
@@ -215,7 +263,10 @@ internal sealed class MirrorSection()
         }
         plan.Changes.Add(new Change(
             Place.Of(entry), verb, wanted.Topic is null ? "pattern" : "mirror", wanted.Topic ?? wanted.Pattern!, details,
-            () => plan.Checked.Mirrors.CreateAsync(wanted, plan.Cancellation)));
+            () => plan.Checked.Mirrors.CreateAsync(wanted, plan.Cancellation))
+        {
+            Pruned = PrunedLimitOf(plan, entry, wanted),
+        });
     }
 
     // Compiling is slow, and happens before any right is checked.

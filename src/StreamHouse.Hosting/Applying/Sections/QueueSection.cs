@@ -6,6 +6,7 @@ using StreamHouse.Contracts.Queues;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Hosting.Applying.Plans;
 using StreamHouse.Hosting.Applying.Reading;
+using StreamHouse.Hosting.Applying.Remembering;
 using StreamHouse.Services.Queues;
 using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security;
@@ -40,6 +41,11 @@ internal sealed class QueueSection() : ListSection<WantedQueue>("queues", "topic
         IEnumerable<(string, string)> wanted = Entries.Select(pair => (pair.Wanted.Topic, pair.Wanted.Group));
         foreach (QueueStatus queue in (await Queues(plan).ListAsync(null, null, plan.Cancellation)).ExceptBy(wanted, q => (q.Topic.Name, q.Group)))
         {
+            string claim = Claim.OfQueue(queue.Topic, queue.Group);
+            if (!plan.MayPrune(section, claim, $"queue '{queue.Topic.Name}/{queue.Group}'"))
+            {
+                continue;
+            }
             plan.Caller.Demand(RightTo.DeleteQueue, queue.Group);
             plan.Caller.Demand(RightTo.DeleteQueueOfTopic, queue.Topic.Name);
             plan.PlannedQueues.Add((queue.Topic.Name, queue.Group));
@@ -49,9 +55,17 @@ internal sealed class QueueSection() : ListSection<WantedQueue>("queues", "topic
                 () => Queues(plan).DeleteAsync(queue.Group, queue.Topic, plan.Cancellation))
             {
                 Loss = $"This forgets the progress of {queue.Group} in {queue.Topic.Name}, with {open} unfinished or dead.",
+                Pruned = [claim],
             });
         }
     }
+
+    public override IEnumerable<string> ListClaims(Plan plan) =>
+        from pair in Entries
+        where plan.Caller.May(RightTo.UseQueue, pair.Wanted.Group) && plan.Caller.May(RightTo.UseQueueOfTopic, pair.Wanted.Topic)
+        let topic = plan.Broker.Topics.Find(pair.Wanted.Topic)
+        where topic is not null
+        select Claim.OfQueue(topic, pair.Wanted.Group);
 
     public override async Task<JsonNode?> ExportAsync(Plan plan) =>
         new JsonArray([.. (await Queues(plan).ListAsync(null, null, plan.Cancellation)).Select(queue => Export(plan, queue))]);
@@ -77,7 +91,8 @@ internal sealed class QueueSection() : ListSection<WantedQueue>("queues", "topic
     private static string ReadSetting(Field field, Dictionary<string, string> earlier)
     {
         GroupSetting setting = GroupSetting.OfQueues.GetValueOrDefault(field.Key) ?? throw field.Unknown(GroupSetting.OfQueues.Keys);
-        string value = setting.Normalize(field.Setting(setting.Type).Trim()) ?? throw field.Refuse($"must be {setting.Accepts}.");
+        string given = field.Setting(setting.Type).Trim();
+        string value = setting.Normalize(given) ?? throw field.Refuse($"must be {setting.Accepts}.{Spelling.AdviseCase(given, setting.Normalize)}");
         return earlier.GetValueOrDefault(field.Key, value) == value ? value
             : throw field.Refuse("has another value in an earlier queue of this group. The queues of a group share their settings.");
     }

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using StreamHouse.ApplyFiles;
 using StreamHouse.Hosting.Applying.Plans;
 using StreamHouse.Hosting.Applying.Reading;
+using StreamHouse.Hosting.Applying.Remembering;
 using StreamHouse.PlainText;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Limits;
@@ -25,14 +26,18 @@ internal sealed class QuotaSection() : ListSection<Quota>("quotas", ["user", "cl
         foreach ((Entry entry, Quota wanted) in EntriesOf(plan))
         {
             others.Remove(wanted.Entity, out Quota? present);
-            Compare(plan, Place.Of(entry), present, wanted);
+            Compare(plan, Place.Of(entry), wanted.Entity, present, wanted);
         }
         foreach (Quota unwanted in others.Values.Where(_ => plan.Prunes))
         {
-            Compare(plan, section, unwanted, wanted: null);
+            Compare(plan, section, unwanted.Entity, unwanted, wanted: null);
         }
         return Task.CompletedTask;
     }
+
+    public override IEnumerable<string> ListClaims(Plan plan) => plan.Caller.May(RightTo.ChangeQuotas)
+        ? Entries.SelectMany(pair => pair.Wanted.Values.Keys.Select(name => Claim.OfQuota(pair.Wanted.Entity, name)))
+        : [];
 
     public override Task<JsonNode?> ExportAsync(Plan plan) => Task.FromResult<JsonNode?>(
         new JsonArray([.. new CheckedRules(plan.Caller).ListQuotas().OrderBy(NameOf, StringComparer.Ordinal).Select(Export)]));
@@ -68,23 +73,25 @@ internal sealed class QuotaSection() : ListSection<Quota>("quotas", ["user", "cl
         .. TextsOf(quota).Select(value => (value.Key, Shown.Json(value.Key, value.Value))),
     ]);
 
-    private static void Compare(Plan plan, Place place, Quota? present, Quota? wanted)
+    private static void Compare(Plan plan, Place place, QuotaEntity entity, Quota? present, Quota? wanted)
     {
-        SortedDictionary<string, string?> changes = Shown.Difference(TextsOf(present), TextsOf(wanted), plan.Prunes);
+        SortedDictionary<string, string?> changes = Shown.Difference(
+            TextsOf(present), TextsOf(wanted), name => plan.MayPrune(place, Claim.OfQuota(entity, name), $"{name} of {entity}"));
         if (changes.Count == 0)
         {
             return;
         }
         plan.Caller.Demand(RightTo.ChangeQuotas);
-        QuotaEntity entity = (wanted ?? present)!.Entity;
         Dictionary<string, double?> values = changes.ToDictionary(c => c.Key, c => c.Value is null ? null : wanted?.Values[c.Key]);
-        Verb verb = present is null ? Verb.Create : wanted is null ? Verb.Delete : Verb.Alter;
+        bool removesAll = wanted is null && changes.Count == present?.Values.Count;
+        Verb verb = present is null ? Verb.Create : removesAll ? Verb.Delete : Verb.Alter;
         string details = verb == Verb.Alter ? Shown.Changes(TextsOf(present), changes) : Shown.Values(TextsOf(wanted ?? present));
         plan.Changes.Add(new Change(
             place, verb, "quota", entity.ToString(), details,
             () => new CheckedRules(plan.Caller).ChangeQuotasAsync(entity, values, plan.Cancellation))
         {
-            DeletesShared = verb == Verb.Delete,
+            DeletesShared = wanted is null,
+            Pruned = [.. changes.Where(change => change.Value is null).Select(change => Claim.OfQuota(entity, change.Key))],
         });
     }
 }

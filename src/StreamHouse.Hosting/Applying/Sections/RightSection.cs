@@ -2,8 +2,10 @@ using System.Text.Json.Nodes;
 using StreamHouse.ApplyFiles;
 using StreamHouse.Hosting.Applying.Plans;
 using StreamHouse.Hosting.Applying.Reading;
+using StreamHouse.Hosting.Applying.Remembering;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Rights;
+using StreamHouse.Services.Security.Rules;
 
 namespace StreamHouse.Hosting.Applying.Sections;
 
@@ -36,6 +38,11 @@ internal sealed class RightSection() : ListSection<Acl[]>("rights", ["user", "al
         return Task.CompletedTask;
     }
 
+    // A right that was revoked by hand stays declared, so that no start grants it again.
+    public override IEnumerable<string> ListClaims(Plan plan) => Entries.SelectMany(pair => pair.Wanted)
+        .Where(acl => plan.Caller.May(RightTo.ChangeAcls) && (Find(plan, acl) is not null || plan.Memory.Declares(Claim.OfRight(acl))))
+        .Select(Claim.OfRight);
+
     public override Task<JsonNode?> ExportAsync(Plan plan) => Task.FromResult<JsonNode?>(plan.Caller.Access.HasLogins
         ? new JsonArray([.. ListManaged(plan).GroupBy(acl => acl with { Operation = AclOperation.All }).Select(Export)])
         : null);
@@ -56,8 +63,11 @@ internal sealed class RightSection() : ListSection<Acl[]>("rights", ["user", "al
         return rules.Length > 0 ? rules : throw operations.Refuse("needs an operation, such as read.");
     }
 
-    protected override string NameOf(Acl[] wanted) =>
-        $"right of {UserOf(wanted[0])} ({Describe(wanted[0], wanted.Select(acl => acl.Operation).Order())})";
+    protected override string NameOf(Acl[] wanted) => Show(wanted);
+
+    private static string Show(params Acl[] acls) => $"right of {UserOf(acls[0])} ({Describe(acls[0], acls.Select(acl => acl.Operation).Order())})";
+
+    private static Rule? Find(Plan plan, Acl acl) => plan.Caller.Access.Rules.Current.Find(Rule.IdOf(acl));
 
     private static string ReadResource(Field resource, bool isPrefix)
     {
@@ -108,14 +118,54 @@ internal sealed class RightSection() : ListSection<Acl[]>("rights", ["user", "al
     }
 
     private static Change ChangeOf(Place place, Verb verb, Acl acl, Lazy<Task> batch) =>
-        new(place, verb, "right", UserOf(acl), Describe(acl, acl.Operation), () => batch.Value) { Batch = batch, DeletesShared = verb == Verb.Delete };
+        new(place, verb, "right", UserOf(acl), Describe(acl, acl.Operation), () => batch.Value)
+        {
+            Batch = batch,
+            DeletesShared = verb == Verb.Delete,
+            Pruned = verb == Verb.Delete ? [Claim.OfRight(acl)] : [],
+        };
+
+    private static bool MayGrant(Plan plan, Entry entry, Acl acl)
+    {
+        if (!plan.Memory.IsOfStart || acl.Permission != AclPermission.Allow || !plan.Memory.Declares(Claim.OfRight(acl)))
+        {
+            return true;
+        }
+        plan.Warn(Place.Of(entry), $"The {Show(acl)} was revoked by hand, and stays so. Remove it here, or grant it with 'streamctl apply'.");
+        return false;
+    }
+
+    private static bool MayRevoke(Plan plan, Place section, Acl acl)
+    {
+        if (!plan.Memory.IsOfStart)
+        {
+            return plan.MayPrune(section, Claim.OfRight(acl), Show(acl));
+        }
+        if (!plan.IsDropped(section, Claim.OfRight(acl), Show(acl)))
+        {
+            return false;
+        }
+        if (Find(plan, acl) is { IsByHand: true })
+        {
+            plan.Warn(section, $"The {Show(acl)} stays, because it was also granted by hand. Revoke it with 'streamctl acl remove'.");
+            return false;
+        }
+        return true;
+    }
+
+    // One write adds them all, so that a permission never holds without the denials that limit it.
+    private static async Task GrantAsync(Plan plan, List<Acl> acls)
+    {
+        await plan.Memory.ReserveAsync(acls.Select(Claim.OfRight), plan.Cancellation);
+        await new CheckedRules(plan.Caller).AddDeclaredAclsAsync(acls, plan.Cancellation);
+    }
 
     private void Compare(Plan plan, Place section)
     {
         List<Acl> present = [.. ListManaged(plan)];
         List<(Entry Entry, Acl Acl)> wanted = [.. EntriesOf(plan).SelectMany(pair => pair.Wanted.Select(acl => (pair.Entry, acl)))];
-        List<(Entry Entry, Acl Acl)> added = [.. wanted.ExceptBy(present, pair => pair.Acl)];
-        List<Acl> removed = plan.Prunes ? [.. present.Except(wanted.Select(pair => pair.Acl))] : [];
+        List<(Entry Entry, Acl Acl)> added = [.. wanted.ExceptBy(present, pair => pair.Acl).Where(pair => MayGrant(plan, pair.Entry, pair.Acl))];
+        List<Acl> removed = [.. present.Except(Entries.SelectMany(pair => pair.Wanted)).Where(acl => MayRevoke(plan, section, acl))];
         if (removed.RemoveAll(acl => IsOwn(plan.Caller, acl)) > 0)
         {
             plan.Warn(section, $"The rights of '{plan.Caller.Login.User}' are not pruned, because that user applies the file.");
@@ -131,9 +181,7 @@ internal sealed class RightSection() : ListSection<Acl[]>("rights", ["user", "al
             plan.Refuse(section, $"These rights would lock out '{plan.Caller.Login.User}'. Allow that user alter and describe on the cluster.");
             return;
         }
-
-        // One write adds them all, so that a permission never holds without the denials that limit it.
-        Lazy<Task> addition = new(() => rules.AddAclsAsync([.. added.Select(pair => pair.Acl)], plan.Cancellation));
+        Lazy<Task> addition = new(() => GrantAsync(plan, [.. added.Select(pair => pair.Acl)]));
         Lazy<Task> removal = new(() => rules.RemoveAclsAsync(removed.ToHashSet().Contains, plan.Cancellation));
         plan.Changes.AddRange(added.Select(pair => ChangeOf(Place.Of(pair.Entry), Verb.Create, pair.Acl, addition)));
         plan.Changes.AddRange(removed.Select(acl => ChangeOf(section, Verb.Delete, acl, removal)));

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using StreamHouse.ApplyFiles;
 using StreamHouse.Hosting.Applying.Plans;
 using StreamHouse.Hosting.Applying.Reading;
+using StreamHouse.Hosting.Applying.Remembering;
 using StreamHouse.Registry.Access;
 using StreamHouse.Registry.Catalogs;
 using StreamHouse.Registry.Changes;
@@ -64,6 +65,7 @@ internal sealed class SchemaSection(IReadOnlyDictionary<string, string> files) :
     {
         RegistryPreview preview = await plan.ReadSchemasAsync();
         List<string> unwanted = [.. List(plan, preview.Catalog).Except(Entries.Select(pair => pair.Wanted.Name))];
+        unwanted.RemoveAll(subject => !plan.MayPrune(section, Claim.OfSubject(subject), $"subject '{subject}'"));
         if (plan.Registry.Links.Any && unwanted.Count > 0)
         {
             plan.Warn(section, "No subject is pruned, because links copy subjects into this registry. Use 'streamctl schema delete'.");
@@ -75,6 +77,24 @@ internal sealed class SchemaSection(IReadOnlyDictionary<string, string> files) :
             plan.Cancellation.ThrowIfCancellationRequested();
         }
         unwanted.ForEach(subject => plan.Warn(section, $"Subject '{subject}' stays, because another schema refers to it."));
+    }
+
+    public override IEnumerable<string> ListClaims(Plan plan)
+    {
+        foreach ((_, WantedSubject wanted) in Entries)
+        {
+            if (wanted.Source is not null && plan.Caller.May(Right.WriteSubject, wanted.Name))
+            {
+                yield return Claim.OfSubject(wanted.Name);
+            }
+            bool mayConfigure = wanted.Name == SubjectNames.Global
+                ? plan.Caller.May(RightTo.AlterClusterSettings)
+                : plan.Caller.May(Right.AlterSubjectSettings, wanted.Name);
+            if (wanted.Level is not null && mayConfigure)
+            {
+                yield return Claim.OfCompatibility(wanted.Name);
+            }
+        }
     }
 
     public override async Task<JsonNode?> ExportAsync(Plan plan)
@@ -145,12 +165,16 @@ internal sealed class SchemaSection(IReadOnlyDictionary<string, string> files) :
         }
         RegistryPreview preview = await plan.ReadSchemasAsync();
         CompatibilityLevel? before = preview.Catalog.OwnSettingsOf(wanted.Name).Level;
-        if (before != wanted.Level && (wanted.Level is not null || plan.Prunes))
+        string claim = Claim.OfCompatibility(wanted.Name);
+        if (before != wanted.Level && (wanted.Level is not null || plan.MayPrune(place, claim, $"compatibility of '{Show(wanted.Name)}'")))
         {
             preview.Configure(wanted.Name, Alter);
             plan.Changes.Add(new Change(
                 place, Verb.Alter, Kind, Show(wanted.Name), $"compatibility {Shown.Step("", before?.Name(), wanted.Level?.Name())}",
-                () => Writes(plan).ConfigureAsync(wanted.Name, Alter, force: false)));
+                () => Writes(plan).ConfigureAsync(wanted.Name, Alter, force: false))
+            {
+                Pruned = wanted.Level is null ? [claim] : [],
+            });
         }
 
         SubjectSettings Alter(SubjectSettings own) => own with { Level = wanted.Level };
@@ -189,6 +213,7 @@ internal sealed class SchemaSection(IReadOnlyDictionary<string, string> files) :
         plan.Changes.Add(new Change(section, Verb.Delete, Kind, subject, "", () => Writes(plan).DeleteAsync(subject, null, isPermanent: false))
         {
             DeletesShared = true,
+            Pruned = [Claim.OfSubject(subject)],
         });
         return true;
     }

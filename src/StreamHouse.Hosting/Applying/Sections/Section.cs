@@ -22,6 +22,12 @@ internal abstract class Section(string key)
     /// <summary>Plans deletions that must follow the other sections' changes.</summary>
     public virtual Task PruneAsync(Plan plan, Place section) => Task.CompletedTask;
 
+    /// <summary>
+    /// Returns the claims of all entries. It leaves out what the caller may not change, because a claim lets a later file prune a thing, and keeps
+    /// other files from doing so.
+    /// </summary>
+    public abstract IEnumerable<string> ListClaims(Plan plan);
+
     /// <summary>Returns the present state, or null to leave the section out.</summary>
     public abstract Task<JsonNode?> ExportAsync(Plan plan);
 }

@@ -3,6 +3,7 @@ using StreamHouse.ApplyFiles;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Hosting.Applying.Plans;
 using StreamHouse.Hosting.Applying.Reading;
+using StreamHouse.Hosting.Applying.Remembering;
 using StreamHouse.Services.Security.Rights;
 
 namespace StreamHouse.Hosting.Applying.Sections;
@@ -22,11 +23,16 @@ internal sealed class SettingSection() : Section("settings")
     public override Task PlanAsync(Plan plan, Place section) =>
         plan.Only?.Contains(_entry) == false ? Task.CompletedTask : plan.TryAsync(Place.Of(_entry), _ => CompareAsync(plan));
 
+    public override IEnumerable<string> ListClaims(Plan plan) =>
+        plan.Caller.May(RightTo.AlterClusterSettings) ? _wanted.Keys.Select(name => ClaimOf(plan, name)) : [];
+
     public override Task<JsonNode?> ExportAsync(Plan plan)
     {
         plan.Caller.Demand(RightTo.DescribeClusterSettings);
         return Task.FromResult<JsonNode?>(Shown.Settings(plan.Broker.Cluster.Settings.Values));
     }
+
+    private static string ClaimOf(Plan plan, string name) => Claim.OfSetting(plan.Memory.AgentGroup, name);
 
     // Helm turns the word off into false.
     private static string ValueOf(Field field) => field.Key switch
@@ -40,13 +46,18 @@ internal sealed class SettingSection() : Section("settings")
     {
         plan.Caller.Demand(RightTo.DescribeClusterSettings);
         IReadOnlyDictionary<string, string> present = plan.Broker.Cluster.Settings.Values;
-        foreach ((string name, string? value) in Shown.Difference(present, _wanted, plan.Prunes))
+        foreach ((string name, string? value) in Shown.Difference(present, _wanted, Prunes))
         {
             plan.Caller.Demand(RightTo.AlterClusterSettings);
             plan.Changes.Add(new Change(
                 Place.Of(_entry, name), Verb.Alter, "setting", name, Shown.Step(name, present.GetValueOrDefault(name), value),
-                () => plan.Checked.ChangeSettingsAsync([new(name, value)], plan.Cancellation)));
+                () => plan.Checked.ChangeSettingsAsync([new(name, value)], plan.Cancellation))
+            {
+                Pruned = value is null ? [ClaimOf(plan, name)] : [],
+            });
         }
         return Task.CompletedTask;
+
+        bool Prunes(string name) => plan.MayPrune(Place.Of(_entry), ClaimOf(plan, name), $"setting {name}");
     }
 }

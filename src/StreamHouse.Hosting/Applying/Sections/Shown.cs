@@ -7,10 +7,10 @@ namespace StreamHouse.Hosting.Applying.Sections;
 /// <summary>Writes values for people: in a difference, and in an export.</summary>
 internal static class Shown
 {
-    /// <summary>Returns the values that differ. With <paramref name="prunes"/>, those that are not wanted become null.</summary>
+    /// <summary>Returns the values that differ. Those that are not wanted become null if <paramref name="prunes"/> says so.</summary>
     public static SortedDictionary<string, string?> Difference(
-        IReadOnlyDictionary<string, string> present, IReadOnlyDictionary<string, string> wanted, bool prunes = false) => new(
-        wanted.Keys.Union(prunes ? present.Keys : [])
+        IReadOnlyDictionary<string, string> present, IReadOnlyDictionary<string, string> wanted, Func<string, bool>? prunes = null) => new(
+        wanted.Keys.Concat(prunes is null ? [] : present.Keys.Except(wanted.Keys).Where(prunes))
             .Where(name => present.GetValueOrDefault(name) != wanted.GetValueOrDefault(name))
             .ToDictionary(name => name, name => wanted.GetValueOrDefault(name)),
         StringComparer.Ordinal);

@@ -7,6 +7,7 @@ using StreamHouse.Contracts.Queues;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Hosting.Applying.Plans;
 using StreamHouse.Hosting.Applying.Reading;
+using StreamHouse.Hosting.Applying.Remembering;
 using StreamHouse.Services.Inspection;
 using StreamHouse.Services.Replicas;
 using StreamHouse.Services.Security.Rights;
@@ -31,12 +32,25 @@ internal sealed class TopicSection() : ListSection<WantedTopic>("topics", "name"
     public static string? ExportDurability(Plan plan, Durability? durability) =>
         durability is { } own && own != plan.Broker.TopicAdmin.DurabilityDefault ? FieldValues.WordOf(own) : null;
 
+    /// <summary>Returns null for a durability that this kind of server lacks, so that one file serves production and a developer's server.</summary>
+    public static Durability? Fit(Plan plan, Entry entry, string what, Durability? durability)
+    {
+        Durability lacking = plan.Broker.Cluster.View is null ? Durability.Quorum : Durability.Local;
+        if (durability != lacking)
+        {
+            return durability;
+        }
+        string cause = lacking == Durability.Quorum ? "A single server has no replicas" : "Only a single server has the durability local";
+        plan.Warn(Place.Of(entry, "durability"), $"{cause}, so the {what} has the default durability.");
+        return null;
+    }
+
     public override async Task PlanAsync(Plan plan, Place section)
     {
         List<(Entry, WantedTopic)> missing = [];
         foreach ((Entry entry, WantedTopic declared) in EntriesOf(plan))
         {
-            WantedTopic wanted = Fit(plan, entry, declared);
+            WantedTopic wanted = declared with { Durability = Fit(plan, entry, NameOf(declared), declared.Durability) };
             plan.DeclaredTopics.Add(wanted.Name);
             if (wanted.Config[QueueRules.TakesDeadLettersName] == "true")
             {
@@ -47,10 +61,10 @@ internal sealed class TopicSection() : ListSection<WantedTopic>("topics", "name"
                 plan.Caller.Demand(RightTo.DescribeTopic, wanted.Name);
                 if (plan.Broker.Topics.Find(wanted.Name) is not { } present)
                 {
-                    missing.Add((entry, wanted));
+                    missing.Add((entry, FitFactor(plan, entry, wanted, plan.Broker.TopicAdmin.DurabilityDefault)));
                     return;
                 }
-                await CompareAsync(plan, entry, wanted, present);
+                await CompareAsync(plan, entry, FitFactor(plan, entry, wanted, present.Durability), present);
             });
         }
         await PlanNewAsync(plan, missing);
@@ -60,7 +74,7 @@ internal sealed class TopicSection() : ListSection<WantedTopic>("topics", "name"
     {
         IEnumerable<string> mirrors = (await plan.ReadMirrorsAsync()).Select(mirror => mirror.Topic);
         List<TopicDescription> unwanted = [.. List(plan, except: [.. plan.DeclaredTopics, .. plan.UsedTopics, .. mirrors])];
-        unwanted.RemoveAll(BelongsToApplication);
+        unwanted.RemoveAll(topic => BelongsToApplication(topic) || !plan.MayPrune(section, Claim.OfTopic(topic), $"topic '{topic.Name}'"));
         await KeepDeadLettersAsync(plan, unwanted);
         foreach (TopicDescription topic in unwanted)
         {
@@ -68,8 +82,31 @@ internal sealed class TopicSection() : ListSection<WantedTopic>("topics", "name"
             plan.Changes.Add(new Change(section, Verb.Delete, Kind, topic.Name, "", () => plan.Checked.DeleteTopicAsync(topic, plan.Cancellation))
             {
                 Loss = await Losses.OfDeletionAsync(plan, topic),
+                Pruned = [Claim.OfTopic(topic), .. topic.Config.Overrides.Keys.Select(name => Claim.OfTopicSetting(topic, name))],
             });
         }
+    }
+
+    public override IEnumerable<string> ListClaims(Plan plan)
+    {
+        List<string> claims = [];
+        foreach ((_, WantedTopic wanted) in Entries)
+        {
+            if (plan.Broker.Topics.Find(wanted.Name) is not { } topic)
+            {
+                continue;
+            }
+            bool mayCreate = plan.Caller.May(RightTo.CreateTopic, topic.Name);
+            if (mayCreate || plan.Caller.May(RightTo.DeleteTopic, topic.Name))
+            {
+                claims.Add(Claim.OfTopic(topic));
+            }
+            if (mayCreate || plan.Caller.May(RightTo.AlterTopicSettings, topic.Name))
+            {
+                claims.AddRange(wanted.Config.Overrides.Keys.Select(name => Claim.OfTopicSetting(topic, name)));
+            }
+        }
+        return claims;
     }
 
     public override async Task<JsonNode?> ExportAsync(Plan plan)
@@ -99,7 +136,7 @@ internal sealed class TopicSection() : ListSection<WantedTopic>("topics", "name"
         .Where(topic => !except.Contains(topic.Name) && plan.Caller.May(RightTo.DescribeTopic, topic.Name))
         .OrderBy(topic => topic.Name, StringComparer.Ordinal);
 
-    // Outboxes and handlers create these topics by themselves, so a file seldom lists them. An outbox stops without its position.
+    // Outboxes and handlers create these topics by themselves, and only an export brings them into a file. An outbox stops without its position.
     private static bool BelongsToApplication(TopicDescription topic) => topic.Name.EndsWith(".dead-letters", StringComparison.Ordinal)
         || (topic.Name.EndsWith(".outbox", StringComparison.Ordinal) && topic.Config.CleanupPolicy == CleanupPolicy.Compact);
 
@@ -128,16 +165,17 @@ internal sealed class TopicSection() : ListSection<WantedTopic>("topics", "name"
             ("settings", Shown.Settings(topic.Config.Overrides.RemoveRange(OfServer))));
     }
 
-    // The file of a cluster must also start a developer's server.
-    private static WantedTopic Fit(Plan plan, Entry entry, WantedTopic wanted)
+    // If the server chooses the durability, the factor holds only where that one has replicas.
+    private static WantedTopic FitFactor(Plan plan, Entry entry, WantedTopic wanted, Durability chosen)
     {
-        bool isReplicated = wanted is { Durability: Durability.Quorum } or { Durability: null, Replicas.Factor: not null };
-        if (!isReplicated || !plan.Caller.Login.IsServer || plan.Broker.Cluster.View is not null)
+        if (wanted is not { Durability: null, Replicas.Factor: not null } || chosen == Durability.Quorum)
         {
             return wanted;
         }
-        plan.Warn(Place.Of(entry), $"A single server has no replicas, so '{wanted.Name}' has its default durability.");
-        return wanted with { Durability = null, Replicas = default };
+        plan.Warn(
+            Place.Of(entry, "replicationFactor"),
+            $"The factor is ignored, because '{wanted.Name}' has the durability {FieldValues.WordOf(chosen)} here, and so no replicas.");
+        return wanted with { Replicas = default };
     }
 
     // One check of all topics finds colliding names, and too many partitions in total.
@@ -217,7 +255,10 @@ internal sealed class TopicSection() : ListSection<WantedTopic>("topics", "name"
         await plan.Checked.AddPartitionsAsync(topic, count, lists: null, dryRun: true, plan.Cancellation);
         plan.Changes.Add(new Change(
             place, Verb.Alter, Kind, topic.Name, $"partitions {topic.Partitions} -> {count}, which moves keys",
-            () => plan.Checked.AddPartitionsAsync(topic, count, plan.Cancellation)));
+            () => plan.Checked.AddPartitionsAsync(topic, count, plan.Cancellation))
+        {
+            Loss = await Losses.OfPartitionsAsync(plan, topic),
+        });
     }
 
     private static async Task<bool> IsMirrorAsync(Plan plan, TopicDescription topic) =>
@@ -227,8 +268,9 @@ internal sealed class TopicSection() : ListSection<WantedTopic>("topics", "name"
     {
         plan.Caller.Demand(RightTo.DescribeTopicSettings, topic.Name);
         string[] kept = topic.Config.Merge == MergeKind.None ? NeverPruned : [.. NeverPruned, "cleanup.policy"];
-        Dictionary<string, string?> values = Shown.Difference(topic.Config.Overrides, wanted.Overrides, plan.Prunes)
-            .Where(value => value.Value is not null || !kept.Contains(value.Key)).ToDictionary();
+        SortedDictionary<string, string?> values = Shown.Difference(
+            topic.Config.Overrides, wanted.Overrides,
+            name => !kept.Contains(name) && plan.MayPrune(place, Claim.OfTopicSetting(topic, name), $"setting {name} of '{topic.Name}'"));
         if (values.Count == 0)
         {
             return;
@@ -241,6 +283,7 @@ internal sealed class TopicSection() : ListSection<WantedTopic>("topics", "name"
             () => plan.Checked.AlterTopicAsync(topic, partitions: null, changes, plan.Cancellation))
         {
             Loss = await Losses.OfSettingsAsync(plan, topic, after),
+            Pruned = [.. values.Where(value => value.Value is null).Select(value => Claim.OfTopicSetting(topic, value.Key))],
         });
     }
 

@@ -49,6 +49,9 @@ internal sealed class AccessRules
     /// <summary>The credentials of all users, in the same order on every server.</summary>
     public IReadOnlyDictionary<ScramMechanism, ScramCredential[]> Credentials { get; }
 
+    /// <summary>What files have declared to <c>apply</c>.</summary>
+    public IEnumerable<AppliedFile> Files => _byId.Values.Select(r => r.File).OfType<AppliedFile>();
+
     /// <summary>Null in a unified server that has never had logins.</summary>
     public ClusterSecret? Secret => Find(Rule.SecretId)?.Secret;
 

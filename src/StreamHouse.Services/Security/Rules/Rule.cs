@@ -20,11 +20,20 @@ internal sealed record Rule(
     /// <summary>An ACL on a subject. Older servers ignore this part. In <see cref="Acl"/> they would show it to Kafka's clients.</summary>
     public Acl? SubjectAcl { get; init; }
 
+    /// <summary>Of an ACL: true if somebody has added it without a file. Older servers ignore it, and do not set it.</summary>
+    public bool? IsByHand { get; init; }
+
+    /// <summary>What a file has declared. Older servers ignore this part.</summary>
+    public AppliedFile? File { get; init; }
+
     public static string IdOf(Acl acl) => Hash("acl", JsonSerializer.SerializeToUtf8Bytes(acl, RuleJson.Default.Acl));
 
     public static string IdOf(string user) => Hash("user", Encoding.UTF8.GetBytes(user));
 
     public static string IdOf(QuotaEntity entity) => Hash("quota", JsonSerializer.SerializeToUtf8Bytes(entity, RuleJson.Default.QuotaEntity));
+
+    public static string IdOf(AppliedFile file) =>
+        Hash(file.IsOfStart ? "start-file" : "file", Encoding.UTF8.GetBytes($"{file.AgentGroup}/{file.Name}"));
 
     public static string IdOfRecords(string topic) => Hash("records", Encoding.UTF8.GetBytes(topic));
 

@@ -12,7 +12,10 @@ internal sealed class RuleChanges
     /// <summary>The new rules. Null removes one.</summary>
     public IReadOnlyDictionary<string, Rule?> ById => _byId;
 
-    public void Put(Acl acl) => _byId[Rule.IdOf(acl)] = acl.Type == ResourceType.Subject ? new Rule { SubjectAcl = acl } : new Rule(Acl: acl);
+    public void Put(Acl acl) => _byId[Rule.IdOf(acl)] = RuleOf(acl);
+
+    /// <summary>Stores an ACL that no start file may revoke.</summary>
+    public void PutByHand(Acl acl) => _byId[Rule.IdOf(acl)] = RuleOf(acl) with { IsByHand = true };
 
     /// <summary>Stores an ACL of a source, or removes one that no mirror needs.</summary>
     public void PutCopied(Acl acl, IReadOnlyList<string> mirrors) =>
@@ -30,9 +33,15 @@ internal sealed class RuleChanges
     public void Put(RecordRules rules) =>
         _byId[Rule.IdOfRecords(rules.Topic)] = rules is { Schema: null, Masks: null } ? null : new Rule(Records: rules);
 
+    public void Put(AppliedFile file) => _byId[Rule.IdOf(file)] = new Rule { File = file };
+
+    public void Remove(AppliedFile file) => _byId[Rule.IdOf(file)] = null;
+
     public void Put(ClusterSecret secret) => _byId[Rule.SecretId] = new Rule(Secret: secret);
 
     public void Put(Logouts logouts) => _byId[Rule.IdOfLogouts(logouts.User)] = new Rule(Logouts: logouts);
 
     public void Remove(Logouts logouts) => _byId[Rule.IdOfLogouts(logouts.User)] = null;
+
+    private static Rule RuleOf(Acl acl) => acl.Type == ResourceType.Subject ? new Rule { SubjectAcl = acl } : new Rule(Acl: acl);
 }
