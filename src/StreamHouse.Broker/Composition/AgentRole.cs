@@ -41,7 +41,7 @@ internal sealed class AgentRole : IRole
         await (_quorums?.OpenAsync(Engine.Core.Start.ClusterId, ct) ?? Task.CompletedTask);
     }
 
-    public void Start() => Leader.Start(Engine.Core.Leadership, Engine.Parts.Cluster);
+    public void Start() => Leader.Start(Engine.Core.Leadership, Engine.Parts.Cluster, Engine.Queues.Expiry.ExpireAsync);
 
     public Task JoinAsync(IReadOnlyDictionary<string, string> endpoints, CancellationToken ct) => _member.JoinAsync(endpoints, ct);
 

@@ -45,14 +45,14 @@ internal sealed class LeaderParts
     public LifecycleWorkers? Lifecycle { get; private set; }
 
     /// <param name="fleet">This process in its fleet. Null for a unified server.</param>
-    public void Start(Leadership? fleet, ICluster cluster)
+    public void Start(Leadership? fleet, ICluster cluster, QueuedExpiry expireQueued)
     {
         BrokerStart start = _core.Start;
         Merger?.Start(_core.Loops);
         Compactor?.Start(_core.Loops);
         Lifecycle = new LifecycleWorkers(
             _core.Ports, _core.Options.Lifecycle, start.ClusterId, Writes.Led, start.Milestones, _core.Storage.Objects, fleet,
-            new QueueRows(_core.Ports.Metadata, cluster), _core.Loops);
+            new QueueRows(_core.Ports.Metadata, cluster), expireQueued, _core.Loops);
     }
 
     public async Task StopAsync(StopSteps steps)

@@ -26,7 +26,9 @@ internal sealed class QueueParts : IAsyncDisposable
         gauges.Observe(ports.Metrics, services);
         QueueCommitter committer = new(services);
         LedQueues queues = new(services, parts.Writes.Led, parts.Reads.Epochs, _cluster, committer) { TallyOf = gauges.TallyOf };
-        QueueReader reader = new(parts.Led, new DecodedBatches(core.Options.DecompressedBatchBytesMax), _stop.Token);
+        LetterCopies copies = new(services, parts.Partitions, core.Options.DecompressedBatchBytesMax);
+        QueueReader reader = new(parts.Led, new DecodedBatches(core.Options.DecompressedBatchBytesMax), copies, _stop.Token);
+        Expiry = new QueueExpiry(queues, reader);
         Leader = new QueueLeader(services, queues, committer, reader, parts.Led, core.Buffers);
         QueueRoutes routes = new(services, queues, Leader, core.Leadership, ports.PeerCalls);
         DeadLetters letters = new(services, routes, reader, new LetterTopics(services, parts.Topics), ports.MayCopyRecords);
@@ -46,6 +48,8 @@ internal sealed class QueueParts : IAsyncDisposable
     }
 
     public QueueLeader Leader { get; }
+
+    public QueueExpiry Expiry { get; }
 
     public QueueKeeper Keeper { get; }
 

@@ -74,7 +74,7 @@ internal sealed class UnifiedRole : IRole
 
     public void Start()
     {
-        Leader.Start(fleet: null, Engine.Parts.Cluster);
+        Leader.Start(fleet: null, Engine.Parts.Cluster, Engine.Queues.Expiry.ExpireAsync);
         _groups.Start();
     }
 

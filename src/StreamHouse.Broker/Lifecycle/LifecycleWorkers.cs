@@ -27,7 +27,7 @@ internal sealed class LifecycleWorkers : IAsyncDisposable
     /// <param name="fleet">This process in its fleet. Null for a unified server.</param>
     public LifecycleWorkers(
         BrokerPorts ports, LifecycleOptions options, Guid clusterId, LedPartitions partitions, Milestones milestones, StoreHealth objects,
-        Leadership? fleet, QueueRows queues, BackgroundLoops loops)
+        Leadership? fleet, QueueRows queues, QueuedExpiry expireQueued, BackgroundLoops loops)
     {
         _lease = fleet is null ? null : new MaintenanceLease(ports.Metadata, fleet, objects, options, ports.Loggers.CreateLogger<MaintenanceLease>());
         RetentionWorker retention = new(
@@ -36,6 +36,7 @@ internal sealed class LifecycleWorkers : IAsyncDisposable
             MayPrune = TryHoldAsync,
             FindKept = ct => UnreadRecords.FindAsync(ports.Metadata, queues.ListAsync, ct),
             Queues = queues,
+            ExpireQueued = expireQueued,
         };
         _collector = new ObjectCollector(
             clusterId, ports.Metadata, ports.Objects, options, ports.Clock, ports.Random, ports.Metrics,

@@ -27,7 +27,7 @@ internal static class RetentionPolicy
     /// <param name="highWatermark">Readers see offsets below it.</param>
     public static long LogStart(
         IReadOnlyList<SegmentRow> segments, TopicConfig config, DateTimeOffset now, long logStart, long highWatermark,
-        ScheduledRecords? scheduled = null)
+        QueuedRecords? scheduled = null)
     {
         long excess = Excess(segments, config);
         long start = logStart;

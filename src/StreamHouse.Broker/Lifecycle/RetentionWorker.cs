@@ -19,7 +19,7 @@ public sealed class RetentionWorker
     private readonly BrokerMetrics _metrics;
     private readonly ILogger<RetentionWorker> _logger;
     private IReadOnlyDictionary<TopicPartition, long>? _kept;
-    private ScheduledRecords? _scheduled;
+    private QueuedRecords? _queued;
     private bool _hasWarned;
 
     /// <summary>Creates the worker. <see cref="RunOnceAsync"/> runs it.</summary>
@@ -44,11 +44,14 @@ public sealed class RetentionWorker
     /// <summary>The queues, whose scheduled records live longer.</summary>
     internal QueueRows? Queues { get; init; }
 
+    /// <summary>Gives the unfinished records of queues their letters, before the log start passes them.</summary>
+    internal QueuedExpiry? ExpireQueued { get; init; }
+
     /// <summary>Runs one pass over all led partitions, then prunes the manifest.</summary>
     public async Task RunOnceAsync(CancellationToken ct)
     {
         DateTimeOffset now = ReadClock();
-        (_kept, _scheduled) = (null, null);
+        (_kept, _queued) = (null, null);
         foreach (LedPartition partition in _logs.LedPartitions)
         {
             await RetireAsync(partition, now, ct);
@@ -145,13 +148,23 @@ public sealed class RetentionWorker
         long wanted = RetentionPolicy.LogStart(segments, partition.Config, now, start, partition.HighWatermark);
         if (wanted > start && Queues is not null)
         {
-            _scheduled ??= await ScheduledRecords.FindAsync(Queues, ct);
-            wanted = RetentionPolicy.LogStart(segments, partition.Config, now, start, partition.HighWatermark, _scheduled);
+            _queued ??= await QueuedRecords.FindAsync(Queues, ct);
+            wanted = RetentionPolicy.LogStart(segments, partition.Config, now, start, partition.HighWatermark, _queued);
         }
         if (wanted > start && FindKept is not null && (_kept ??= await FindKept(ct)).TryGetValue(partition.Partition, out long kept))
         {
             wanted = Math.Min(wanted, kept);
         }
+        long needed = long.MaxValue;
+        if (wanted > start && _queued is not null && ExpireQueued is not null)
+        {
+            foreach (string group in _queued.GroupsWithLetters(partition.Partition, wanted))
+            {
+                // All groups get the same offset, so that one that is stuck does not delay the letters of the others.
+                needed = Math.Min(needed, await ExpireQueued(group, partition.Partition, wanted));
+            }
+        }
+        wanted = Math.Min(wanted, needed);
         if (wanted <= start
             || await _manifest.AdvanceLogStartAsync(partition.Partition, partition.Holder, partition.Epoch, wanted, ct) is not { } inForce)
         {

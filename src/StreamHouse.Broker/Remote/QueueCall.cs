@@ -6,7 +6,7 @@ namespace StreamHouse.Broker.Remote;
 
 /// <summary>A request of a queue for the leader of its partitions. It is sent once, because a repeated take would use up deliveries.</summary>
 /// <param name="Group">The group id.</param>
-/// <param name="Partitions">The partitions to take from or to wait for, or the one partition of a redrive or of letters.</param>
+/// <param name="Partitions">The partitions to take from or to wait for, or the one partition of a redrive, a discard or letters.</param>
 public sealed record QueueCall(string Group, IReadOnlyList<TopicPartition> Partitions)
 {
     /// <summary>How many resets and deletions of queues the sender knows of.</summary>
@@ -27,8 +27,14 @@ public sealed record QueueCall(string Group, IReadOnlyList<TopicPartition> Parti
     /// <summary>Redrives the dead records among these offsets.</summary>
     public OffsetSpan? Redrive { get; init; }
 
+    /// <summary>Discards the dead records among these offsets.</summary>
+    public OffsetSpan? Discard { get; init; }
+
     /// <summary>Appends this batch of dead letters.</summary>
     public ReadOnlyMemory<byte> Letters { get; init; }
+
+    /// <summary>Whether the receiver drops its records when their leader changes. Such a take stays in its server, so this is not sent.</summary>
+    internal bool EndsWithLeader { get; init; }
 }
 
 /// <summary>The offsets from <paramref name="First"/> up to <paramref name="End"/>, which is not among them.</summary>
@@ -51,6 +57,9 @@ public sealed record QueueAnswer : IDisposable
 
     /// <summary>The number of redriven records.</summary>
     public long Redriven { get; init; }
+
+    /// <summary>The number of discarded records. Null from a server that cannot discard.</summary>
+    public long? Discarded { get; init; }
 
     /// <inheritdoc/>
     public void Dispose()

@@ -54,6 +54,12 @@ public interface IQueues
     /// <summary>Like <see cref="DeleteAsync"/>, but a group's last queue takes the group and its queue settings along, in one transaction.</summary>
     Task RemoveAsync(string group, TopicId topic, CancellationToken ct);
 
-    /// <summary>Makes the dead records from one offset through another ready again. Returns their number.</summary>
+    /// <summary>
+    /// Makes the dead and expired records from one offset through another ready again. Returns their number. One that the log has lost needs a
+    /// letter with its copy, and otherwise stays as it is.
+    /// </summary>
     Task<long> RedriveAsync(string group, TopicPartition partition, long first, long last, CancellationToken ct);
+
+    /// <summary>Forgets the dead and expired records from one offset through another. Returns their number. Their letters stay.</summary>
+    Task<long> DiscardAsync(string group, TopicPartition partition, long first, long last, CancellationToken ct);
 }

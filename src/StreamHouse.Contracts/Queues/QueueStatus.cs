@@ -7,8 +7,8 @@ namespace StreamHouse.Contracts.Queues;
 /// <param name="Held">A worker has them.</param>
 /// <param name="Waiting">They wait for their time, or for an older record of their key.</param>
 /// <param name="Rejected">They wait until their dead letters are stored.</param>
-/// <param name="Dead">They have failed, and can be redriven.</param>
-/// <param name="Expired">The log lost them before they were finished. This count only grows, until a reset.</param>
+/// <param name="Dead">They have failed, and stay until they are redriven or discarded.</param>
+/// <param name="Expired">Retention or a trim ended them unfinished. They stay like the dead ones.</param>
 public readonly record struct QueueCounts(long Ready, long Held, long Waiting, long Rejected, long Dead, long Expired)
 {
     /// <summary>Counts the unfinished records.</summary>

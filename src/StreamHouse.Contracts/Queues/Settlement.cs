@@ -26,6 +26,9 @@ public readonly record struct Acknowledgement(long First, long Last, Acknowledge
 {
     /// <summary>For a release, the wait instead of the backoff. For a renewal, the lock instead of the last one.</summary>
     public TimeSpan? Time { get; init; }
+
+    /// <summary>For a release, whether the records never left the server. Their delivery then does not count.</summary>
+    public bool? IsUnsent { get; init; }
 }
 
 /// <summary>Where a settlement comes from.</summary>
@@ -37,7 +40,7 @@ public enum SettlementKind
     /// <summary>A receipt. Accepting a finished record succeeds, so that clients can retry.</summary>
     Receipt,
 
-    /// <summary>A share session was closed. All of the holder's records are released.</summary>
+    /// <summary>A share session was closed. Its records are released, and none dies of that.</summary>
     Closed,
 
     /// <summary>A share session lost its connection. Its records are released, unless the queue has key order.</summary>

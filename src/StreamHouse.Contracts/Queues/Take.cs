@@ -72,6 +72,24 @@ public sealed record TakenRecords(TopicPartition Partition)
         return records;
     }
 
+    /// <summary>The settlement that releases its records from an offset on, without a wait. Null if there are none.</summary>
+    /// <param name="holder">The holder of the take.</param>
+    /// <param name="from">The offset.</param>
+    /// <param name="isUnsent">See <see cref="Acknowledgement.IsUnsent"/>.</param>
+    public Settlement? ToRelease(long holder, long from, bool isUnsent)
+    {
+        List<Acknowledgement> releases = [];
+        foreach (TakenRange range in Ranges)
+        {
+            if (range.Last >= from)
+            {
+                releases.Add(new(Math.Max(range.First, from), range.Last, AcknowledgeType.Release) { Time = TimeSpan.Zero, IsUnsent = isUnsent });
+            }
+        }
+
+        return releases.Count == 0 ? null : new Settlement(Partition, holder, SettlementKind.Receipt, releases);
+    }
+
     /// <summary>Returns the memory of <see cref="Batches"/> to its pool.</summary>
     internal void Release()
     {

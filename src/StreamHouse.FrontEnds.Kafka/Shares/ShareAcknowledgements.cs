@@ -86,6 +86,12 @@ internal sealed class ShareAcknowledgements
             return new(topic is null ? error : KafkaErrorCode.UnknownTopicOrPartition, null);
         }
 
+        // franz-go releases what it has fetched ahead in its last request. The close returns those records, and does not count them as failed.
+        if (_session.Epoch == ShareSession.CloseEpoch)
+        {
+            runs.RemoveAll(static run => run.Type == AcknowledgeType.Release);
+        }
+
         if (runs.Count > 0)
         {
             Settlements.Add(new Settlement(partition, _session.Holder, SettlementKind.Session, runs));

@@ -108,7 +108,9 @@ internal sealed class ShareFetchHandler(IBroker broker, ShareSessions sessions, 
         for (int i = 0; i < all.Count; i++)
         {
             TakenRecords taken = all[i];
-            if (taken.Ranges.Count > 0)
+
+            // A take that timed out may have locked records.
+            if (taken.Ranges.Count > 0 || taken.Error == BrokerErrorCode.TimedOut)
             {
                 session.TakenFrom.GetOrAdd(taken.Partition, true);
             }

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Queues;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Kafka.Clients;
 using StreamHouse.Kafka;
@@ -8,7 +8,7 @@ using StreamHouse.Kafka;
 namespace StreamHouse.FrontEnds.Kafka.Shares;
 
 /// <summary>The partitions from which a member takes records through this server. <see cref="ShareSessions"/> guards its changes.</summary>
-internal sealed class ShareSession(string group, string member)
+internal sealed class ShareSession(string group, string member, ulong number)
 {
     public const int OpenEpoch = 0;
     public const int CloseEpoch = -1;
@@ -19,8 +19,8 @@ internal sealed class ShareSession(string group, string member)
 
     public string Member => member;
 
-    /// <summary>Names the member in the locks of its records. It is the same on all servers.</summary>
-    public long Holder { get; } = (long)StableHash.Of(member);
+    /// <summary>Names the member and this session in the locks of its records.</summary>
+    public long Holder { get; } = SessionHolder.Of(member, number);
 
     /// <summary>The epoch of the next request.</summary>
     public int Epoch { get; set; }
@@ -28,7 +28,7 @@ internal sealed class ShareSession(string group, string member)
     /// <summary>A change replaces the array, so a request can use it without the lock.</summary>
     public SharePartition[] Partitions { get; set => (field, _keys) = (value, [.. value.Select(static p => p.Key)]); } = [];
 
-    /// <summary>The partitions that have given it records, also forgotten ones. The values mean nothing.</summary>
+    /// <summary>The partitions that may have given it records, also forgotten ones. The values mean nothing.</summary>
     public ConcurrentDictionary<TopicPartition, bool> TakenFrom { get; } = new(concurrencyLevel: 1, capacity: 1);
 
     /// <summary>The group's rules at the last request.</summary>

@@ -1,4 +1,5 @@
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Queues;
 using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
@@ -8,7 +9,8 @@ using StreamHouse.Kafka;
 namespace StreamHouse.FrontEnds.Kafka.Shares;
 
 /// <summary>
-/// The share sessions of a server. A session ends with the connection that has opened it, and then releases its records. Thread-safe.
+/// The share sessions of a server. A session ends with the connection that has opened it, and then releases the records that it has
+/// taken. Thread-safe.
 /// </summary>
 internal sealed class ShareSessions(IBroker broker, int sessionsMax)
 {
@@ -19,6 +21,7 @@ internal sealed class ShareSessions(IBroker broker, int sessionsMax)
     private readonly Lock _lock = new();
     private readonly Dictionary<Key, ShareSession> _sessions = [];
     private int _partitions;
+    private ulong _opened;
 
     public int CountPartitions(string? group, string? member)
     {
@@ -34,7 +37,7 @@ internal sealed class ShareSessions(IBroker broker, int sessionsMax)
     {
         lock (_lock)
         {
-            ShareSession session = _sessions.TryGetValue(new(group, member), out ShareSession? known) ? known : new(group, member);
+            ShareSession session = _sessions.TryGetValue(new(group, member), out ShareSession? known) ? known : new(group, member, NextNumber());
             if (epoch == ShareSession.OpenEpoch)
             {
                 RequireRoom((session.Owner is not null || _sessions.Count < sessionsMax)
@@ -127,19 +130,13 @@ internal sealed class ShareSessions(IBroker broker, int sessionsMax)
         _ = EndAsync(session);
     }
 
-    private bool IsLedHere(TopicPartition partition) =>
-        broker.Cluster.View is not { } view || view.LeaderOf(partition).Node?.Incarnation == broker.Server.Incarnation;
+    private ulong NextNumber() => StableHash.Of(broker.Server.Incarnation.ToString()) + ++_opened;
 
     private async Task ReleaseAsync(ShareSession session)
     {
         await SharedThread.LeaveAsync();
         SettlementKind kind = session.Epoch == ShareSession.CloseEpoch ? SettlementKind.Closed : SettlementKind.Disconnected;
-
-        // After an error, the member may hold records through another server, or may lack the right to release any.
-        // The same holds for a forgotten partition that has moved.
-        IEnumerable<TopicPartition> held = session.Partitions.Where(p => p.LastError == KafkaErrorCode.None).Select(p => p.Key)
-            .Union(session.TakenFrom.Keys.Where(IsLedHere));
-        Settlement[] all = [.. held.Select(partition => new Settlement(partition, session.Holder, kind, []))];
+        Settlement[] all = [.. session.TakenFrom.Keys.Select(partition => new Settlement(partition, session.Holder, kind, []))];
 
         // If this fails, the records return when their locks expire.
         Task released = broker.Queues.SettleAsync(session.Group, all, CancellationToken.None);

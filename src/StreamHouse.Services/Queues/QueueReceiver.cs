@@ -21,10 +21,13 @@ internal readonly record struct ReceiveTerms(int RecordsMax, TimeSpan Wait, Time
 /// <summary>Receives and settles the records of one queue by receipts, with a caller's rights and quota. It serves one request.</summary>
 internal sealed class QueueReceiver(IBroker broker, Caller caller, string group, TopicDescription topic)
 {
-    private const int StoredBytesMax = 1 << 20, ResponseBytesMax = 16 << 20;
+    private const int StoredBytesMax = 1 << 20;
 
     // A header of two bytes becomes an object of about this size.
     private const int HeaderBytes = 64;
+
+    /// <summary>A response stays below this size, unless it has only one record. The encoding of its last record may add to that.</summary>
+    public int ResponseBytesMax { get; init; } = 16 << 20;
 
     public async Task<ReceiptFailure?[]> SettleAsync(IReadOnlyList<ReceiptRequest> requests, CancellationToken ct)
     {
@@ -49,7 +52,8 @@ internal sealed class QueueReceiver(IBroker broker, Caller caller, string group,
         TakeTerms take = new(holder, terms.RecordsMax, caller.FitFetch(StoredBytesMax)) { Lock = terms.Lock };
         TakeRequest request = new(group, partitions, take, terms.Wait) { Settlements = receipts.Settlements, Budget = memory, FollowsTopic = true };
         using TakeResult result = await TakeAsync(request, ct);
-        Sink sink = new(group, holder, write);
+        Sink sink = new(group, holder, ResponseBytesMax, write);
+        bool isSent = false;
         try
         {
             // The caller may have lost its rights during the wait.
@@ -60,10 +64,11 @@ internal sealed class QueueReceiver(IBroker broker, Caller caller, string group,
                 throw new BrokerException(BrokerErrorCode.ShuttingDown, "The server is shutting down. Retry after its restart.");
             }
             Deliver(result, sink);
+            isSent = true;
         }
         finally
         {
-            await ReleaseUnsentAsync(result, holder, sink);
+            await ReleaseUnsentAsync(result, holder, sink, isSent);
         }
         caller.Charge(QuotaKind.FetchedBytes, sink.Bytes);
         return (receipts.ResultsOf(result.Settled), result.Waited);
@@ -104,18 +109,17 @@ internal sealed class QueueReceiver(IBroker broker, Caller caller, string group,
         }
     }
 
-    // Compressed records can outgrow a response. The rest returns at once, and does not wait for its locks.
-    private async Task ReleaseUnsentAsync(TakeResult result, long holder, Sink sink)
+    // Compressed records can outgrow a response. The rest returns at once, and uses up no delivery.
+    private async Task ReleaseUnsentAsync(TakeResult result, long holder, Sink sink, bool isSent)
     {
         List<Settlement> unsent = [];
         foreach (TakenRecords taken in result.Partitions)
         {
-            long next = sink.Ends.GetValueOrDefault(taken.Partition.Partition);
-            if (taken.Ranges is [.., var last] && last.Last >= next)
+            int partition = taken.Partition.Partition;
+            long first = isSent ? sink.Ends.GetValueOrDefault(partition) : 0;
+            if (taken.ToRelease(holder, first, isUnsent: sink.Reading != partition) is { } settlement)
             {
-                IEnumerable<Acknowledgement> releases = taken.Ranges.Where(range => range.Last >= next)
-                    .Select(range => new Acknowledgement(Math.Max(range.First, next), range.Last, AcknowledgeType.Release) { Time = TimeSpan.Zero });
-                unsent.Add(new Settlement(taken.Partition, holder, SettlementKind.Receipt, [.. releases]));
+                unsent.Add(settlement);
             }
         }
         if (unsent.Count > 0)
@@ -125,26 +129,28 @@ internal sealed class QueueReceiver(IBroker broker, Caller caller, string group,
     }
 
     /// <summary>Passes on the records of the taken ranges, until the response is full.</summary>
-    private sealed class Sink(string group, long holder, DeliveryWriter write) : IRecordSink
+    private sealed class Sink(string group, long holder, int bytesMax, DeliveryWriter write) : IRecordSink
     {
         private TakenRecords _taken = null!;
         private int _range;
         private long _headers;
+        private bool _isFull;
 
         public long Bytes { get; private set; }
 
         /// <summary>The offset after the last written record of each partition.</summary>
         public Dictionary<int, long> Ends { get; } = [];
 
-        private bool HasRoom => Bytes + (_headers * HeaderBytes) < ResponseBytesMax;
+        /// <summary>The partition whose records are being written. If that fails, they use up their delivery, so that they die in the end.</summary>
+        public int? Reading { get; private set; }
 
         public void Read(TakenRecords taken, RecordBatchReader reader)
         {
-            if (taken.Ranges.Count > 0 && HasRoom)
+            if (taken.Ranges.Count > 0 && !_isFull)
             {
-                (_taken, _range) = (taken, 0);
-                Ends[taken.Partition.Partition] =
-                    FetchedRecords.ReadInto(taken.Batches.Span, taken.Partition, new AbortedFilter([]), taken.Ranges[0].First, reader, this);
+                (_taken, _range, Reading) = (taken, 0, taken.Partition.Partition);
+                FetchedRecords.ReadInto(taken.Batches.Span, taken.Partition, new AbortedFilter([]), taken.Ranges[0].First, reader, this);
+                Reading = null;
             }
         }
 
@@ -154,9 +160,15 @@ internal sealed class QueueReceiver(IBroker broker, Caller caller, string group,
             if (record.Offset >= range.First)
             {
                 _headers += record.HeaderCount;
+                _isFull = Bytes > 0 && Bytes + record.BodyBytes + (_headers * HeaderBytes) > bytesMax;
+                if (_isFull)
+                {
+                    return false;
+                }
+                Ends[_taken.Partition.Partition] = record.Offset + 1;
                 Bytes = write(record, _taken, new Receipt(_taken.Partition, record.Offset, holder).Format(group), range.Deliveries);
             }
-            return (record.Offset < range.Last || ++_range < _taken.Ranges.Count) && HasRoom;
+            return record.Offset < range.Last || ++_range < _taken.Ranges.Count;
         }
     }
 }

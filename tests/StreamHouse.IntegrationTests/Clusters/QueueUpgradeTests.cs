@@ -9,7 +9,7 @@ using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Clusters;
 
-/// <summary>The settings of queues while a cluster runs two versions, and afterwards.</summary>
+/// <summary>The settings and the locks of queues while a cluster runs two versions, and afterwards.</summary>
 [Collection(AuditSuite.Name)]
 public sealed class QueueUpgradeTests : IAsyncDisposable
 {
@@ -58,6 +58,32 @@ public sealed class QueueUpgradeTests : IAsyncDisposable
         await ExpectWaitingAsync("mixed");
     }
 
+    [Fact]
+    [Long("It builds the latest release, and restarts real nodes.")]
+    public async Task Locks_move_between_leaders_of_both_versions()
+    {
+        string old = await Versions.BuildLatestAsync();
+        _site.Shared.AddRange(["ShutdownTimeout", "StartTimeout=2m"]);
+        await Task.WhenAll(_site.Seeds.Select(name => StartAsync(name, name == "a" ? ServerProcess.Executable : old)));
+        await RunAsync("a", "topic create jobs --partitions 1");
+        await RunAsync("a", "queue create jobs locks");
+        await RunAsync("a", "produce jobs one two");
+
+        await LeadAtAsync("a");
+        string ofNew = await HoldAsync();
+        await LeadAtAsync("b");
+        await AcknowledgeAsync(ofNew);
+        string ofOld = await HoldAsync();
+        await LeadAtAsync("a");
+        await AcknowledgeAsync(ofOld);
+
+        async Task<string> HoldAsync() =>
+            (await AskAsync("a", queues => queues.ReceiveAsync("jobs", "locks", 1, TimeSpan.FromMinutes(1), TimeSpan.FromHours(1), Ct)))[0].Receipt;
+
+        async Task AcknowledgeAsync(string receipt) =>
+            (await AskAsync("a", queues => queues.AcknowledgeAsync("jobs", "locks", [receipt], Ct)))[0].Error.ShouldBeNull();
+    }
+
     public async ValueTask DisposeAsync()
     {
         foreach (ServerProcess process in _nodes.Values)
@@ -95,6 +121,15 @@ public sealed class QueueUpgradeTests : IAsyncDisposable
     {
         await using StreamHouseClient client = new(_nodes[name].Grpc.ToString());
         return await ask(client.Queues);
+    }
+
+    private async Task LeadAtAsync(string leader)
+    {
+        await RunAsync("a", $"agent drain {leader} --undo");
+        foreach (string other in _site.Seeds.Where(name => name != leader))
+        {
+            await RunAsync("a", $"agent drain {other}");
+        }
     }
 
     private async Task UpgradeAsync(string name)

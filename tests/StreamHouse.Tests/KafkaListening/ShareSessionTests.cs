@@ -1,4 +1,6 @@
+using StreamHouse.Broker.Queues.State;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Queues;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Kafka.Shares;
 using StreamHouse.Kafka;
@@ -64,9 +66,54 @@ public sealed class ShareSessionTests
         (await holder.FetchAsync(fetch)).Responses[0].Partitions[0].AcquiredRecords.ShouldBeEmpty();
         (await CountHeldAsync(rig)).ShouldBe(1);
 
+        await rig.Engine.AppendAsync(rig.Engine.Broker.Topics.Find("t")!, "next");
+        (await holder.FetchAsync(fetch)).Responses[0].Partitions[0].AcquiredRecords.ShouldHaveSingleItem();
         fetch.ShareSessionEpoch = ShareSession.CloseEpoch;
         await holder.FetchAsync(fetch);
+        (await CountHeldAsync(rig)).ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task A_session_releases_only_its_own_records_and_its_member_acknowledges_through_any()
+    {
+        await using ListenerRig rig = await ListenerRig.StartAsync();
+        (RawClient client, ShareFetchRequest fetch) = await TakeAsync(rig, "none");
+        TopicDescription topic = rig.Engine.Broker.Topics.Find("t")!;
+        await rig.Engine.AppendAsync(topic, "taken through another server");
+        TakeTerms elsewhere = new(SessionHolder.Of(fetch.MemberId!, 0), 1, 1 << 20);
+        (await rig.Engine.Broker.Queues.TakeAsync(new("g", [new(topic.Id, 0)], elsewhere, TimeSpan.Zero), Ct)).Dispose();
+
+        client.Reset();
+
+        await Eventually.TrueAsync(async () => await CountHeldAsync(rig) < 2);
+        client = await rig.ConnectAsync();
+        (await client.FetchAsync(fetch)).Responses[0].Partitions[0].AcquiredRecords.Select(r => (r.FirstOffset, r.LastOffset)).ShouldBe([(0, 0)]);
+        fetch.ShareSessionEpoch = 1;
+        fetch.Topics[0].Partitions[0].AcknowledgementBatches = [new() { FirstOffset = 0, LastOffset = 1, AcknowledgeTypes = [1] }];
+        (await client.FetchAsync(fetch)).Responses[0].Partitions[0].AcknowledgeErrorCode.ShouldBe(KafkaErrorCode.None);
         (await CountHeldAsync(rig)).ShouldBe(0);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Members_that_close_kill_a_record_only_after_many_last_deliveries(bool releasesInTheClose)
+    {
+        await using ListenerRig rig = await ListenerRig.StartAsync();
+        (RawClient client, ShareFetchRequest fetch) = await TakeAsync(rig, "none");
+        ShareFetchRequest close = RawClient.ShareFetchOf(fetch.Topics[0].TopicId);
+        close.ShareSessionEpoch = ShareSession.CloseEpoch;
+        close.Topics[0].Partitions[0].AcknowledgementBatches = releasesInTheClose ? [new() { AcknowledgeTypes = [2] }] : [];
+
+        for (int delivery = 2; delivery <= 5 + Settling.SparingsMax; delivery++)
+        {
+            await client.FetchAsync(close);
+            ShareFetchResponse again = await client.FetchAsync(fetch);
+            again.Responses[0].Partitions[0].AcquiredRecords.ShouldHaveSingleItem().DeliveryCount.ShouldBe((short)Math.Min(delivery, 5));
+        }
+
+        await client.FetchAsync(close);
+        (await client.FetchAsync(fetch)).Responses[0].Partitions[0].AcquiredRecords.ShouldBeEmpty();
     }
 
     private static async Task<long> CountHeldAsync(ListenerRig rig) => (await rig.Engine.Broker.Queues.ListAsync("g", null, Ct))[0].Counts.Held;

@@ -87,6 +87,25 @@ public sealed class DeliveryTests
     });
 
     [Fact]
+    public void Scheduled_record_joins_the_end_of_its_key_when_it_is_due() => QueueRig.Run("streamhouse.order=key", async q =>
+    {
+        await q.SetAsync("streamhouse.delay.max.ms=60000");
+        await q.SendAsync($"a-timeout@{q.NowMs + 5000} a1 a2");
+        List<Delivery> first = await q.ExpectAsync("a1");
+        await q.ExpectAsync("", waitMs: 6000);
+        await q.SendAsync("a3");
+        await q.ExpectAsync("");
+        await q.Engine.RestartAsync();
+
+        await q.SettleAsync(Release, first);
+
+        foreach (string next in (string[])["a1#2", "a2", "a-timeout", "a3"])
+        {
+            await q.SettleAsync(Accept, await q.ExpectAsync(next));
+        }
+    });
+
+    [Fact]
     public void Order_that_is_switched_on_covers_the_open_records() => QueueRig.Run("", async q =>
     {
         await q.SendAsync("a1 a2 a3 b1");

@@ -65,9 +65,10 @@ internal sealed class QueueRig(EngineRig engine)
         "g", [.. Enumerable.Range(0, Topic.Partitions).Select(p => new TopicPartition(Topic.Id, p))],
         new TakeTerms(Interlocked.Increment(ref _holders), max, 1 << 20), TimeSpan.FromMilliseconds(waitMs));
 
-    public async Task<List<Delivery>> TakeAsync(int max = 100, int waitMs = 0)
+    public Task<List<Delivery>> TakeAsync(int max = 100, int waitMs = 0) => TakeAsync(Request(max, waitMs));
+
+    public async Task<List<Delivery>> TakeAsync(TakeRequest request)
     {
-        TakeRequest request = Request(max, waitMs);
         using TakeResult result = await Queues.TakeAsync(request, Ct);
         using RecordBatchReader reader = new();
         List<Delivery> all = [];

@@ -49,13 +49,36 @@ public sealed class QueueStateTests
         state.Admit(8, QueueRange.NoKey, cause: RejectCause.DistantTime);
         state.Bury(7, 8);
 
-        byte[] page = state.TakeChanges().ShouldHaveSingleItem().Ranges;
+        byte[] page = state.TakeChanges(now: null).ShouldHaveSingleItem().Ranges;
 
         Convert.ToHexString(page).ShouldBe("5101" + "020004020578" + "11060200010203040506070864" + "6B000200" + "0C000200");
-        foreach (byte[] damaged in (byte[][])[page[..^1], page[..15], [page[0], 2], [.. page[..4], 0xFE, 0x7F, 0]])
+        foreach (byte[] damaged in (byte[][])[page[..^1], page[..15], [page[0], 3], [.. page[..4], 0xFE, 0x7F, 0]])
         {
             Should.Throw<BrokerException>(() => new QueueState(Empty, [new(0, damaged)], Rules, default)).Code.ShouldBe(BrokerErrorCode.DataDamaged);
         }
+    }
+
+    [Fact]
+    public void Pages_of_version_2_keep_their_bytes_and_their_deadlines()
+    {
+        QueueState state = new(Empty, [], Rules, default);
+        state.TryOrder(true);
+        state.Admit(1, QueueRange.NoKey);
+        state.Hold(state.Pages.Find(RangeKind.Takeable)!.Value, holder: -3, lockMs: 8000, endsWithLeader: true);
+        state.Admit(2, key: 0x0807060504030201, due: 50);
+        state.Admit(4, QueueRange.NoKey, cause: RejectCause.Expired);
+        state.Bury(2, 4);
+        state.Dead.Redrive(3, 4);
+        state.Advance(new(50, 50));
+
+        StoredPage page = state.TakeChanges(new(Wall: 1050, Monotonic: 50)).ShouldHaveSingleItem();
+
+        Convert.ToHexString(page.Ranges).ShouldBe(
+            "5102" + "0A00020205807D02D48C01" + "110002000102030405060708000008" + "AC0002000000" + "09000200000100");
+        (LockEndAt(wall: 4002), LockEndAt(wall: 60_000), LockEndAt(wall: 0)).ShouldBe((5000, 2000, 8000));
+        Should.Throw<BrokerException>(() => new QueueState(Empty, [new(0, page.Ranges[..^1])], Rules, default));
+
+        long LockEndAt(long wall) => new QueueState(Empty, [page], Rules, new(wall, 0)).Pages.Next.Monotonic;
     }
 
     [Fact]
@@ -70,22 +93,32 @@ public sealed class QueueStateTests
     }
 
     [Fact]
-    public void Only_the_newest_dead_ranges_stay()
+    public void Only_the_newest_dead_ranges_stay_but_all_are_counted_until_a_discard()
     {
         QueueState state = new(Empty, [], new(new Dictionary<string, string>()), default);
-        for (int i = 0; i < QueueState.DeadRangesMax + 10; i++)
+        for (int i = 0; i < DeadRecords.RangesMax + 10; i++)
         {
             state.Admit(state.Cursor + 1, cause: RejectCause.Client);
             state.Skip(state.Cursor, state.Cursor + 1);
         }
 
-        state.TakeChanges();
+        StoredPage[] pages = state.TakeChanges(now: null);
+        state = new(Empty with { Cursor = state.Cursor, Counts = state.Counts }, pages, state.Rules, default);
 
-        (state.Counts.Dead, state.Pages.Find(RangeKind.Dead)!.Value.First).ShouldBe((QueueState.DeadRangesMax, 20L));
+        (state.Counts.Dead, state.Pages.Find(RangeKind.Dead)!.Value.First).ShouldBe((DeadRecords.RangesMax + 10, 20L));
+        state.Dead.Discard(0, 21).ShouldBe(1);
+        state.Dead.Discard(0, long.MaxValue).ShouldBe(DeadRecords.RangesMax + 9);
+        state.Counts.ShouldBe(default);
     }
 
     private sealed record Entry(RangeState State, ulong Key, long Time = 0, int Count = 0, long Holder = 0)
     {
+        /// <summary>The cursor at which it has joined its key's line, if that was after its admission.</summary>
+        public long? JoinedAt { get; init; }
+
+        /// <summary>Its position in its key's line. Null while it is scheduled, or without key order.</summary>
+        public long? Turn { get; init; }
+
         public bool IsOpen => State is not (RangeState.Finished or RangeState.Dead);
 
         public Entry ReleasedAt(long time) =>
@@ -99,6 +132,8 @@ public sealed class QueueStateTests
         private QueueState _state = new(Empty, [], Rules, default);
         private bool _isOrdered;
         private long _now;
+        private long _turns;
+        private bool _hasLines;
 
         public void Step()
         {
@@ -124,7 +159,7 @@ public sealed class QueueStateTests
                     Change(first, end, RangeState.Rejected, _ => new(RangeState.Dead, QueueRange.NoKey));
                     break;
                 case 16:
-                    _state.Redrive(first, end);
+                    _state.Dead.Redrive(first, end);
                     Change(first, end, RangeState.Dead, e => e with { State = RangeState.Ready });
                     break;
                 case 17:
@@ -135,20 +170,27 @@ public sealed class QueueStateTests
                     break;
             }
             _state.Advance(new(_now, _now));
+            JoinDue();
             _state.TryOrder(_isOrdered).ShouldBeTrue();
+            if (_isOrdered && !_hasLines)
+            {
+                BuildLines();
+            }
+            _hasLines = _isOrdered;
         }
 
         public void Compare(string where)
         {
             HashSet<ulong> busy = [.. _entries.Where(e => e.State == RangeState.Held).Select(e => e.Key)];
             List<(long, int)> expected = [], found = [];
-            foreach ((int offset, Entry e) in _entries.Index().Where(one => one.Item.IsOpen))
+            foreach ((int offset, Entry e) in _entries.Index().Where(one => one.Item.IsOpen && !IsScheduled(one.Item)).OrderBy(one => one.Item.Turn))
             {
                 if ((busy.Add(e.Key) || !_isOrdered || e.Key == QueueRange.NoKey) && e.State == RangeState.Ready && e.Time <= _now)
                 {
                     expected.Add((offset, e.Count));
                 }
             }
+            expected.Sort();
             foreach (QueueRange range in _state.Pages.All(RangeKind.Takeable))
             {
                 found.AddRange(Enumerable.Range(0, range.Count).Select(i => (range.First + i, (int)range.Deliveries)));
@@ -161,11 +203,31 @@ public sealed class QueueStateTests
 
         private int In(RangeState state) => _entries.Count(e => e.State == state);
 
+        private bool IsScheduled(Entry e) => e is { State: RangeState.Ready, Count: 0 } && e.Time > _now;
+
+        private void JoinDue()
+        {
+            (int, Entry)[] due = [.. _entries.Index().Where(one => _hasLines && one.Item is { IsOpen: true, Turn: null } && !IsScheduled(one.Item))];
+            foreach ((int offset, Entry e) in due.OrderBy(one => one.Item2.Time))
+            {
+                _entries[offset] = e with { Turn = ++_turns, JoinedAt = _entries.Count };
+            }
+        }
+
+        private void BuildLines()
+        {
+            foreach ((int offset, Entry e) in _entries.Index().OrderBy(one => (2 * one.Item.JoinedAt) ?? (2L * one.Index) + 1).ToList())
+            {
+                _entries[offset] = e with { Turn = IsScheduled(e) ? null : ++_turns };
+            }
+        }
+
         private void Admit()
         {
             for (int i = random.Next(hasKeys ? 40 : 4); i > 0; i--)
             {
                 Entry entry = new(RangeState.Ready, hasKeys ? (ulong)random.Next(1, 60) : 0, random.Next(4) == 0 ? _now + random.Next(99) : 0);
+                entry = entry with { Turn = IsScheduled(entry) ? null : ++_turns };
                 _entries.AddRange(Enumerable.Repeat(entry, hasKeys ? 1 : random.Next(30)));
                 _state.Admit(_entries.Count, entry.Key, entry.Time);
             }
@@ -177,8 +239,10 @@ public sealed class QueueStateTests
             foreach (QueueRange range in _state.Pages.All(RangeKind.Takeable, random.Next(2) * end / 2, end))
             {
                 _state.Hold(range, holder, LockMs);
-                Change((int)range.First, (int)range.End, RangeState.Ready, e => new(RangeState.Held, e.Key, _now + LockMs, e.Count + 1, holder));
+                Change((int)range.First, (int)range.End, RangeState.Ready, Hold);
             }
+
+            Entry Hold(Entry e) => new(RangeState.Held, e.Key, _now + LockMs, e.Count + 1, holder) { Turn = e.Turn };
         }
 
         private void Settle(int first)
@@ -201,7 +265,7 @@ public sealed class QueueStateTests
 
         private void Store(bool loads)
         {
-            Array.ForEach(_state.TakeChanges(), page => _rows[page.Number] = page);
+            Array.ForEach(_state.TakeChanges(new(_now, _now)), page => _rows[page.Number] = page);
             if (loads)
             {
                 _state = new(Empty with { Cursor = _state.Cursor }, [.. _rows.Values.Where(page => page.Ranges.Length > 0)], Rules, new(_now, _now));
@@ -209,6 +273,7 @@ public sealed class QueueStateTests
                 int end = Math.Max(0, _entries.Count - random.Next(5));
                 _state.Cut(end);
                 _entries.RemoveRange(end, _entries.Count - end);
+                _hasLines = false;
             }
         }
 

@@ -159,8 +159,15 @@ internal sealed class LedQueues(QueueServices services, LedPartitions led, Epoch
         long end = await FindEndAsync(writer, row.Epoch, ct);
         bool waits = WaitsForAncestors(partition, [])
             && WaitsForAncestors(partition, await services.Store.ListQueuesAsync(claim.Group, partition.Topic, ct));
-        QueueState state = new(row, pages, services.RulesOf(group), services.Now, services.Loops.Latch) { Tally = TallyOf(group, partition.Topic) };
+        QueueState state = new(row, pages, services.RulesOf(group), services.LoadTime, services.Loops.Latch)
+        {
+            Tally = TallyOf(group, partition.Topic),
+        };
         state.Cut(end);
+        if (row.Epoch != writer.Epoch)
+        {
+            state.FollowLeader();
+        }
         state.TryOrder(state.Rules.IsOrdered);
         QueuePartition queue = new(group, writer, row, state, resets, services, committer)
         {

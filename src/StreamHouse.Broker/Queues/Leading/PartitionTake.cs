@@ -27,6 +27,8 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
     // The locks of the first records already run while later ones are read.
     private const int GatherMaxMs = 250;
 
+    private const int LetterRetryMs = 2000;
+
     private readonly QueueState _state = queue.State;
     private readonly TakenBatches _batches = new();
     private readonly List<TakenRange> _held = new(1);
@@ -62,6 +64,12 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
             while (GoesOn && FindWanted(began) is var (offset, count))
             {
                 _at = offset;
+                if (count != int.MaxValue && offset < queue.Writer.Describe().LogStartOffset)
+                {
+                    await VisitLetterAsync(offset);
+                    continue;
+                }
+
                 DecodedBatch? known = count == int.MaxValue ? null : reader.Decoded.Find(queue, offset);
                 bool isLong = room.VisitedBytes + (known?.Bytes ?? 0) > QueueReader.ShortBytesMax;
                 _isFresh &= known is not null && !isLong;
@@ -165,6 +173,35 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
         }
     }
 
+    // The log has lost a record that is due. If it was redriven, its letter stands in for it. Otherwise the next refresh lets it expire.
+    private async Task VisitLetterAsync(long offset)
+    {
+        await SharedThread.LeaveAsync();
+        _isFresh = false;
+        try
+        {
+            if (await reader.Letters.ReadAsync(queue, offset) is { } copy)
+            {
+                Visit(copy, isHidden: false);
+                return;
+            }
+            using (queue.Enter())
+            {
+                _state.Dead.UndoRedrive(offset);
+                _passed++;
+            }
+        }
+        catch (BrokerException)
+        {
+            // The letters' topic must not hold up the records of the log.
+            using (queue.Enter())
+            {
+                Refresh();
+                _state.Postpone(queue.Writer.Describe().LogStartOffset, LetterRetryMs);
+            }
+        }
+    }
+
     private bool Visit(ReadOnlySpan<byte> batch, bool isHidden) => Visit(batch, isHidden, decoded: null);
 
     private bool Visit(ReadOnlySpan<byte> batch, bool isHidden, DecodedBatch? decoded)
@@ -264,7 +301,7 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
                 (allowed, room.IsComplete) = (1, true);
             }
             range = range.Within(range.First, range.First + (allowed - taken));
-            _held.Add(_state.Hold(range, room.Terms.Holder, (int)LockTime.TotalMilliseconds));
+            _held.Add(_state.Hold(range, room.Terms.Holder, (int)LockTime.TotalMilliseconds, room.EndsWithLeader));
             (taken, _sweptTo) = (taken + range.Count, range.End);
             room.HasRecords = true;
         }

@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Queues.State;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
@@ -12,10 +13,15 @@ namespace StreamHouse.Broker.Queues.Leading;
 internal sealed class QueueLeader(
     QueueServices services, LedQueues queues, QueueCommitter committer, QueueReader reader, IPartitions led, BufferPool buffers)
 {
+    private const int LetterPausesMax = 100;
+
+    private static readonly TimeSpan LetterPause = TimeSpan.FromMilliseconds(50);
+
     public Task<QueueAnswer> AnswerAsync(QueueCall call, CancellationToken ct) => call switch
     {
         { Wait: { } wait } => AwaitReadyAsync(call, wait, ct),
         { Redrive: { } offsets } => RedriveAsync(call, offsets),
+        { Discard: { } offsets } => DiscardAsync(call, offsets),
         { Letters.IsEmpty: false } => AppendAsync(call.Partitions[0], call.Letters),
         _ => SettleAndTakeAsync(call),
     };
@@ -62,7 +68,7 @@ internal sealed class QueueLeader(
         var settled = new BrokerErrorCode[call.Settlements.Count];
         var commits = new Task<BrokerException?>?[opened.Length];
         var taken = new TakenRecords?[opened.Length];
-        TakeRoom room = new(call.Take ?? new TakeTerms(0, 0, 0), call.HasRecords);
+        TakeRoom room = new(call.Take ?? new TakeTerms(0, 0, 0), call.HasRecords) { EndsWithLeader = call.EndsWithLeader };
         int reached = settled.Length;
         try
         {
@@ -129,18 +135,51 @@ internal sealed class QueueLeader(
 
     private async Task<QueueAnswer> RedriveAsync(QueueCall call, OffsetSpan offsets)
     {
-        OpenedQueue opened = (await OpenAllAsync(call, call.Partitions))[0];
-        QueuePartition queue = opened.Queue ?? throw new BrokerException(opened.Failure!.Code, opened.Failure.Message);
+        QueuePartition queue = await OpenWithLettersAsync(call, offsets);
+        long records = 0;
+        long lostEnd = Math.Min(offsets.End, queue.Writer.Describe().LogStartOffset);
+        for (long first = offsets.First; await reader.Letters.FindAsync(queue, RangeKind.Dead, first, lostEnd) is { Count: > 0 } letters;)
+        {
+            if (services.FindOlderServer() is { } older)
+            {
+                throw new BrokerException(
+                    BrokerErrorCode.UpgradeNeeded,
+                    $"Server '{older}' has a version that cannot redrive records from their letters. Upgrade it, or redrive from offset {lostEnd} on.");
+            }
+            records += await ChangeAsync(queue, dead => letters.Where(l => l.Value is not null).Sum(l => dead.Redrive(l.Key, l.Key + 1)));
+            first = letters.Keys.Max() + 1;
+        }
+        records += await ChangeAsync(queue, dead => dead.Redrive(Math.Max(offsets.First, lostEnd), offsets.End));
+        return new QueueAnswer { Redriven = records };
+    }
+
+    private async Task<QueueAnswer> DiscardAsync(QueueCall call, OffsetSpan offsets) =>
+        new() { Discarded = await ChangeAsync(await OpenWithLettersAsync(call, offsets), dead => dead.Discard(offsets.First, offsets.End)) };
+
+    private static async Task<long> ChangeAsync(QueuePartition queue, Func<DeadRecords, long> change)
+    {
         long records;
         Task<BrokerException?> commit;
         using (queue.Enter())
         {
             queue.Refresh();
-            records = queue.State.Redrive(offsets.First, offsets.End);
+            records = change(queue.State.Dead);
             commit = queue.CommitAnyway();
         }
         _ = queue.Flush();
-        return await commit is { } failure ? throw new BrokerException(failure.Code, failure.Message) : new QueueAnswer { Redriven = records };
+        return await commit is { } failure ? throw new BrokerException(failure.Code, failure.Message) : records;
+    }
+
+    // A record that has just been rejected is dead only when its letter is stored. A redrive or a discard would otherwise miss it.
+    private async Task<QueuePartition> OpenWithLettersAsync(QueueCall call, OffsetSpan offsets)
+    {
+        OpenedQueue opened = (await OpenAllAsync(call, call.Partitions))[0];
+        QueuePartition queue = opened.Queue ?? throw new BrokerException(opened.Failure!.Code, opened.Failure.Message);
+        for (int pauses = 0; pauses < LetterPausesMax && queue.ExpectsLetters(offsets.First, offsets.End); pauses++)
+        {
+            await Task.Delay(LetterPause, services.Clock);
+        }
+        return queue;
     }
 
     private async Task<QueueAnswer> AppendAsync(TopicPartition partition, ReadOnlyMemory<byte> letters)

@@ -29,6 +29,7 @@ internal sealed partial class QueuePartition
     private bool _isEnlisted;
     private bool _mustWrite;
     private bool _wasFull;
+    private bool _isCopied;
     private bool _hadSchedules = true;
     private long _resets;
     private long _countedBytes;
@@ -40,6 +41,7 @@ internal sealed partial class QueuePartition
         string group, PartitionWriter writer, QueueRow row, QueueState state, long resets, QueueServices services, QueueCommitter committer)
     {
         (Group, Writer, _stored, State, _resets, _services, _committer) = (group, writer, row, state, resets, services, committer);
+        _isCopied = row.IsCopied;
         _timer = services.Clock.CreateTimer(static q => ((QueuePartition)q!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
@@ -64,6 +66,18 @@ internal sealed partial class QueuePartition
 
     /// <summary>The rest of a sweep over due records, which the next take continues. <see cref="Takes"/> guards it.</summary>
     public (long First, long End) Sweep { get; set; }
+
+    /// <summary>Where the letters of redriven records are, if the log has lost those. Null for one without a copy. It is only replaced.</summary>
+    public IReadOnlyDictionary<long, LetterPlace?>? Letters { get; set; }
+
+    /// <summary>Whether expired records get letters. A queue that follows a mirror's source leaves that to the source.</summary>
+    public bool WritesExpired => State.Rules.DeadLetters.Length > 0 && !(_isCopied && Writer.Gate.IsCopying);
+
+    /// <summary>Whether its letters have failed several times in a row.</summary>
+    public bool AreLettersStuck { get; set; }
+
+    /// <summary>Takes stay below this offset. Read it after <see cref="Refresh"/>.</summary>
+    public long VisibleEnd => _visibleEnd;
 
     public bool IsClosed => _isClosed;
 
@@ -90,8 +104,17 @@ internal sealed partial class QueuePartition
         }
         _hadSchedules = State.Rules.DelayMaxMs > 0;
         State.Advance(_services.Now);
-        State.ExpireBelow(log.LogStartOffset);
+        State.ExpireBelow(log.LogStartOffset, WritesExpired);
         _visibleEnd = State.Rules.Isolation == IsolationLevel.ReadCommitted ? log.LastStableOffset : log.HighWatermark;
+    }
+
+    /// <summary>Whether records between two offsets wait for letters that should be stored soon.</summary>
+    public bool ExpectsLetters(long first, long end)
+    {
+        using (Enter())
+        {
+            return !IsClosed && !AreLettersStuck && State.Pages.Find(RangeKind.Rejected, first, end) is not null;
+        }
     }
 
     /// <summary>Returns the next records that a take should read, from an offset on. Call it after <see cref="Refresh"/>.</summary>
@@ -188,6 +211,11 @@ internal sealed partial class QueuePartition
             Refresh();
             _mustWrite |= State.Counts != _stored.Counts || IsFull != _stored.IsFull || _countedDeadBytes > _services.DeadBytesMax;
 
+            if (State.StartOffset >= Writer.Describe().LogStartOffset)
+            {
+                Letters = null;
+            }
+
             // A promotion may have lowered the row.
             _mustWrite |= State.Cursor > Writer.Describe().HighWatermark && !Writer.Gate.IsCopying;
         }
@@ -204,12 +232,13 @@ internal sealed partial class QueuePartition
                 return null;
             }
             (_commitInFlight, _nextCommit, _isEnlisted, _mustWrite) = (_nextCommit, null, false, false);
-            StoredPage[] pages = State.TakeChanges(_services.DeadBytesMax);
+            StoredPage[] pages = State.TakeChanges(_services.StoreTime, _services.DeadBytesMax);
             CountBytes();
             _stored = new(_stored.Group, _stored.Partition, _stored.Version, Writer.Epoch, State.Cursor, State.StartOffset, State.Counts, IsFull)
             {
                 IsCopied = !State.HasDelivered,
             };
+            _isCopied &= !State.HasDelivered;
             State.HasDelivered = false;
             if (_stored.IsFull && !_wasFull)
             {

@@ -1,22 +1,20 @@
-using System.Buffers;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Threading;
 using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Queues.Leading;
 
-/// <summary>Gets one batch of the log. Markers and aborted batches are hidden. Returns whether it wants the next.</summary>
-internal delegate bool BatchVisitor(ReadOnlySpan<byte> batch, bool isHidden);
-
 /// <summary>Reads the batches of a queue through the fetch path.</summary>
-internal sealed class QueueReader(IPartitions led, DecodedBatches decoded, CancellationToken stopping)
+internal sealed class QueueReader(IPartitions led, DecodedBatches decoded, LetterCopies letters, CancellationToken stopping)
 {
     /// <summary>An event loop copies and decodes no more than this.</summary>
     public const int ShortBytesMax = 64 << 10;
 
     public DecodedBatches Decoded => decoded;
+
+    /// <summary>Has the records that the log has lost.</summary>
+    public LetterCopies Letters => letters;
 
     /// <summary>Visits at least one batch, unless the log's start has passed the offset meanwhile.</summary>
     /// <exception cref="BrokerException">The read has failed.</exception>
@@ -33,12 +31,12 @@ internal sealed class QueueReader(IPartitions led, DecodedBatches decoded, Cance
                     ? new BrokerException(BrokerErrorCode.Overloaded, $"Offset {offset} of {queue.Writer.Name} cannot be read now. Retry.")
                     : new BrokerException(fetch.Error, fetch.Message!);
             }
-            if (SharedThread.IsCurrent && (fetch.Bytes > ShortBytesMax || !Walk(fetch, IsPlain)))
+            if (SharedThread.IsCurrent && (fetch.Bytes > ShortBytesMax || !FetchedBatches.Walk(fetch, IsPlain)))
             {
                 await SharedThread.LeaveAsync();
             }
 
-            Walk(fetch, visit);
+            FetchedBatches.Walk(fetch, visit);
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
@@ -47,29 +45,4 @@ internal sealed class QueueReader(IPartitions led, DecodedBatches decoded, Cance
     }
 
     private static bool IsPlain(ReadOnlySpan<byte> batch, bool isHidden) => new RecordBatchView(batch).Codec == CompressionCodec.None;
-
-    // Returns the visitor's last answer.
-    private static bool Walk(PartitionFetch fetch, BatchVisitor visit)
-    {
-        SliceCursor cursor = new(fetch.Slices);
-        AbortedFilter aborted = new(fetch.Aborted);
-        Span<byte> header = stackalloc byte[RecordBatchLayout.Records];
-        bool wantsMore = true;
-        for (int left = fetch.Bytes; left > 0 && wantsMore;)
-        {
-            ReadOnlySpan<byte> batch = cursor.Peek(header);
-            int size = (int)new RecordBatchView(batch).SizeBytes;
-            byte[]? joined = batch.Length < size ? ArrayPool<byte>.Shared.Rent(size) : null;
-            batch = joined is null ? batch[..size] : cursor.Peek(joined.AsSpan(0, size));
-            wantsMore = visit(batch, aborted.Hides(new RecordBatchView(batch)));
-            if (joined is not null)
-            {
-                ArrayPool<byte>.Shared.Return(joined);
-            }
-            cursor.Advance(size, kept: null);
-            left -= size;
-        }
-
-        return wantsMore;
-    }
 }

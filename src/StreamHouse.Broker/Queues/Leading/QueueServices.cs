@@ -19,6 +19,7 @@ internal sealed class QueueServices(BrokerPorts ports, QueueOptions options, str
     private const int OpenRangesAssured = 64;
 
     private readonly TrustedClock _clock = TrustedClock.Of(ports.Clock);
+    private readonly OlderServers _older = new(ports.Clock);
     private readonly long _started = ports.Clock.GetTimestamp();
     private readonly string _prefix = AgentGroupStore.PrefixOf(agentGroup);
     private long _stateBytes;
@@ -42,6 +43,15 @@ internal sealed class QueueServices(BrokerPorts ports, QueueOptions options, str
 
     public QueueTime Now => new(_clock.ReadWithoutJump().ToUnixTimeMilliseconds(), (long)Clock.GetElapsedTime(_started).TotalMilliseconds);
 
+    /// <summary>
+    /// The time by which locks get their stored deadlines. Null while an older server could not read those. It is the latest of the known clocks,
+    /// and <see cref="LoadTime"/> is the earliest, so that one wrong clock shortens no lock.
+    /// </summary>
+    public QueueTime? StoreTime => FindOlderServer() is not null ? null : WithAgreed(Math.Max);
+
+    /// <summary>The time with which stored deadlines are compared. While the wall clock is suspected, none has come nearer.</summary>
+    public QueueTime LoadTime => _clock.ReadForExpiry() is null ? Now with { Wall = 0 } : WithAgreed(Math.Min);
+
     /// <summary>See <see cref="ClusterSettings.QueueResets"/>.</summary>
     public long Resets => Cluster.Settings.QueueResets ?? 0;
 
@@ -51,6 +61,9 @@ internal sealed class QueueServices(BrokerPorts ports, QueueOptions options, str
     public long DeadBytesMax => Volatile.Read(ref _deadBytes) <= options.StateBytesMax / 2
         ? long.MaxValue
         : options.StateBytesMax / 2 / Math.Max(1, Volatile.Read(ref _partitionsWithDead));
+
+    /// <summary>Names a server that reads only pages of version 1. See <see cref="OlderServers"/>.</summary>
+    public string? FindOlderServer() => _older.Find(Cluster.View);
 
     public string StoredIdOf(string group) => _prefix + group;
 
@@ -77,4 +90,10 @@ internal sealed class QueueServices(BrokerPorts ports, QueueOptions options, str
         < OpenRangesAssured => false,
         _ => StateBytes - counted + state.Bytes >= options.StateBytesMax,
     };
+
+    private QueueTime WithAgreed(Func<long, long, long> choose)
+    {
+        QueueTime now = Now;
+        return _clock.Majority?.Invoke() is { } agreed ? now with { Wall = choose(now.Wall, agreed.ToUnixTimeMilliseconds()) } : now;
+    }
 }

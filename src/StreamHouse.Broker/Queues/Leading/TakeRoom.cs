@@ -7,6 +7,9 @@ internal sealed class TakeRoom(TakeTerms terms, bool hasRecords)
 {
     public TakeTerms Terms => terms;
 
+    /// <summary>See <see cref="State.QueueRange.EndsWithLeader"/>.</summary>
+    public bool EndsWithLeader { get; init; }
+
     public long Records { get; set; } = terms.RecordsMax;
 
     public int Bytes { get; set; } = terms.BytesMax;

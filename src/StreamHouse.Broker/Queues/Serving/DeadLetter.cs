@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using StreamHouse.Broker.Queues.Leading;
 using StreamHouse.Broker.Queues.State;
 using StreamHouse.Contracts.Topics;
@@ -10,7 +9,7 @@ namespace StreamHouse.Broker.Queues.Serving;
 /// <summary>The letter for one rejected record, as in KIP-1191. Without a copy of the record it has only the headers of the error.</summary>
 internal sealed record DeadLetter(long Offset, int Deliveries, RejectCause Cause)
 {
-    private const string Prefix = "__dlq.errors.";
+    private const string Prefix = LetterCopies.HeaderPrefix;
     private const string ScheduleHeader = "streamhouse.deliver-at";
     private const string EarlierTopicsHeader = Prefix + "earlier.topics";
     private const int EarlierTopicsMax = 16;
@@ -70,7 +69,7 @@ internal sealed record DeadLetter(long Offset, int Deliveries, RejectCause Cause
             .. Headers, Header("topic", queue.Writer.Topic), Header("partition", queue.Writer.Partition.Partition), Header("offset", Offset),
             Header("group", queue.Group), Header("delivery.count", Deliveries), Header("message", MessageOf(Cause)), .. trail,
         ];
-        batch.Add(timestamp, Key ?? (needsKey ? Encoding.UTF8.GetBytes($"{queue.Writer.Name}/{Offset}") : null), Value, headers);
+        batch.Add(timestamp, Key ?? (needsKey ? LetterCopies.StandInKey(queue, Offset) : null), Value, headers);
     }
 
     private static RecordHeader Header(string name, string text) => RecordHeader.FromText(Prefix + name, text);
@@ -84,6 +83,7 @@ internal sealed record DeadLetter(long Offset, int Deliveries, RejectCause Cause
         RejectCause.DeliveryLimit => "Offset delivery count exceeded the threshold.",
         RejectCause.UnreadableTime => "The header streamhouse.deliver-at is not a number of milliseconds since 1970.",
         RejectCause.DistantTime => "The header streamhouse.deliver-at is further from the record's timestamp than streamhouse.delay.max.ms.",
+        RejectCause.Expired => "The record expired, or was trimmed, before a worker finished it.",
         _ => "The server cannot decode the record's batch.",
     };
 }

@@ -24,6 +24,7 @@ internal sealed class DeadLetters(
     private const int LettersMax = 500;
     private const int CopiedBytesMax = 512 * 1024;
     private const int RoundsMax = 16;
+    private const int StuckAfter = 3;
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
@@ -48,10 +49,13 @@ internal sealed class DeadLetters(
     {
         // The committer calls Start, and must not wait for reads.
         await Task.Yield();
-        bool hasWarned = false;
+        (bool hasWarned, int failures) = (false, 0);
         while (ListOrEnd(queue) is { Count: > 0 } letters)
         {
-            if (await TryWriteAsync(queue, letters, ct) is { } cause)
+            string? cause = await TryWriteAsync(queue, letters, ct);
+            failures = cause is null ? 0 : failures + 1;
+            queue.AreLettersStuck = failures >= StuckAfter;
+            if (cause is not null)
             {
                 if (!hasWarned && !queue.IsClosed)
                 {
@@ -158,7 +162,19 @@ internal sealed class DeadLetters(
         for (int before = -1; before < done && done < letters.Count && bytes < CopiedBytesMax;)
         {
             before = done;
-            await reader.ReadAsync(queue, letters[done].Offset, 1, IsolationLevel.ReadUncommitted, Copy);
+            long offset = letters[done].Offset;
+            if (offset >= queue.Writer.Describe().LogStartOffset)
+            {
+                await reader.ReadAsync(queue, offset, 1, IsolationLevel.ReadUncommitted, Copy);
+            }
+            else if (await reader.Letters.ReadAsync(queue, offset) is { } earlierCopy)
+            {
+                Copy(earlierCopy, isHidden: false);
+            }
+            else
+            {
+                done++;
+            }
         }
         return letters[..done];
 

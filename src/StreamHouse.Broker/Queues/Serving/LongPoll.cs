@@ -131,6 +131,7 @@ internal sealed class LongPoll(QueueServices services, QueueRoutes routes, TakeR
             Settlements = count == _places.Length ? request.Settlements : Array.ConvertAll(_places[..count], i => request.Settlements[i]),
             Take = request.Terms with { RecordsMax = (int)(request.Terms.RecordsMax - _records), BytesMax = bytesMax - _bytes },
             HasRecords = _records > 0,
+            EndsWithLeader = !forwards,
         };
     }
 

@@ -52,6 +52,9 @@ internal sealed class QueueKeeper(QueueServices services, LedQueues queues, Deco
     {
         decoded.Clear();
 
+        // An older server must be noticed while it runs, also if no page is written then.
+        _ = services.FindOlderServer();
+
         // Rows that were read before a partition's load could be those from before a reset.
         List<QueuePartition> loaded = queues.Sweep();
         List<StoredQueue> stored = StoredQueue.AllOf(await services.Store.ListQueuesAsync(null, null, ct), services);
@@ -100,7 +103,7 @@ internal sealed class QueueKeeper(QueueServices services, LedQueues queues, Deco
             if (queues.FindWriter(row.Partition)?.Describe() is PartitionStatus log)
             {
                 (counts, led, full) = (counts.Plus(StoredQueue.CountsOf(row, log)), led + 1, full + (row.IsFull ? 1 : 0));
-                if (row.Counts.Lag() + row.Counts.Dead > 0 || row.Cursor < log.LogStartOffset || row.Cursor > log.HighWatermark)
+                if (row.Counts.Lag() > 0 || row.Cursor < log.LogStartOffset || row.Cursor > log.HighWatermark)
                 {
                     _ = queues.OpenAsync(queue.Group, row.Partition);
                 }

@@ -46,8 +46,14 @@ internal sealed class QueueRequests(QueueServices services, QueueRoutes routes, 
     public async Task<long> RedriveAsync(string group, TopicPartition partition, long first, long last, CancellationToken ct)
     {
         GroupName.ThrowIfInvalid(group);
-        OffsetSpan offsets = new(Math.Max(0, first), Math.Min(last, long.MaxValue - 1) + 1);
-        return (await routes.AskLeaderAsync(new QueueCall(group, [partition]) { Redrive = offsets }, ct)).Redriven;
+        return (await routes.AskLeaderAsync(new QueueCall(group, [partition]) { Redrive = SpanOf(first, last) }, ct)).Redriven;
+    }
+
+    public async Task<long> DiscardAsync(string group, TopicPartition partition, long first, long last, CancellationToken ct)
+    {
+        GroupName.ThrowIfInvalid(group);
+        return (await routes.AskLeaderAsync(new QueueCall(group, [partition]) { Discard = SpanOf(first, last) }, ct)).Discarded
+            ?? throw new BrokerException(BrokerErrorCode.UpgradeNeeded, $"The leader of partition {partition.Partition} cannot discard. Upgrade it.");
     }
 
     public Task<bool> CreateAsync(string group, TopicId topic, CancellationToken ct) => CreateWithAsync(group, topic, [], ct);
@@ -101,6 +107,8 @@ internal sealed class QueueRequests(QueueServices services, QueueRoutes routes, 
                 .OrderBy(queue => queue.Group, StringComparer.Ordinal).ThenBy(queue => queue.Topic.Name, StringComparer.Ordinal),
         ];
     }
+
+    private static OffsetSpan SpanOf(long first, long last) => new(Math.Max(0, first), Math.Min(last, long.MaxValue - 1) + 1);
 
     private string StoredIdOf(string group)
     {

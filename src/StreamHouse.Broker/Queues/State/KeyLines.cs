@@ -2,7 +2,10 @@ using System.Runtime.InteropServices;
 
 namespace StreamHouse.Broker.Queues.State;
 
-/// <summary>The open records of each key, oldest first. Only the oldest is not blocked, and only while no record of its key is held.</summary>
+/// <summary>
+/// The open records of each key, oldest first. Only the oldest is not blocked, and only while no record of its key is held. A scheduled record
+/// joins the end of its line when it is due.
+/// </summary>
 internal sealed class KeyLines
 {
     private const int LineBytes = 96;
@@ -14,13 +17,22 @@ internal sealed class KeyLines
     public KeyLines(QueuePages pages)
     {
         _pages = pages;
+
+        // A record joined at a cursor beyond its own offset, so the walk meets it before its place.
+        PriorityQueue<QueueRange, (long JoinedAt, long Offset)> joined = new();
         foreach (QueueRange range in pages.All(RangeKind.Open))
         {
-            if (range.HasKey)
+            EnterJoined(joined, range.First);
+            if (range.JoinedAt != 0)
+            {
+                joined.Enqueue(range, (range.JoinedAt, range.First));
+            }
+            else if (range is { HasKey: true, IsScheduled: false })
             {
                 pages.Put(Enter(range), isChange: false);
             }
         }
+        EnterJoined(joined, long.MaxValue);
         foreach (Line line in _lines.Values)
         {
             Review(line);
@@ -45,6 +57,17 @@ internal sealed class KeyLines
         return range with { IsBlocked = hasOlder };
     }
 
+    /// <summary>Lines up scheduled records that have become due, in the order of their times. It clears the list.</summary>
+    public void Join(List<QueueRange> scheduled, long cursor)
+    {
+        scheduled.Sort(static (one, other) => (one.Time, one.First).CompareTo((other.Time, other.First)));
+        foreach (QueueRange range in scheduled)
+        {
+            _pages.Put(Enter(range with { Time = 0, JoinedAt = cursor }));
+        }
+        scheduled.Clear();
+    }
+
     /// <summary>Follows a change that the pages already have.</summary>
     public void OnChanged(in QueueRange before, in QueueRange after)
     {
@@ -61,6 +84,14 @@ internal sealed class KeyLines
             }
         }
         Review(line);
+    }
+
+    private void EnterJoined(PriorityQueue<QueueRange, (long JoinedAt, long Offset)> joined, long offset)
+    {
+        while (joined.TryPeek(out QueueRange next, out _) && next.JoinedAt <= offset)
+        {
+            _pages.Put(Enter(joined.Dequeue()), isChange: false);
+        }
     }
 
     private QueueRange? At(long offset) => _pages.Find(RangeKind.Open, offset, offset + 1);

@@ -108,7 +108,9 @@ internal sealed class QueuePages(FailureLatch latch)
     }
 
     /// <summary>Marks the ranges whose time has come as due. Their rows need no change.</summary>
-    public void MarkDue(long wall)
+    /// <param name="wall">The time.</param>
+    /// <param name="scheduled">Gets the scheduled ones that have a key, as they were.</param>
+    public void MarkDue(long wall, List<QueueRange>? scheduled)
     {
         while (Next.Wall <= wall)
         {
@@ -117,6 +119,10 @@ internal sealed class QueuePages(FailureLatch latch)
             {
                 if (range.State == RangeState.Ready && range.Time != 0 && range.Time <= wall)
                 {
+                    if (range is { IsScheduled: true, HasKey: true })
+                    {
+                        scheduled?.Add(range);
+                    }
                     Count(range, -1);
                     range = range with { Time = 0 };
                     Count(range, 1);
@@ -147,8 +153,8 @@ internal sealed class QueuePages(FailureLatch latch)
     /// <summary>Drops the finished ranges, and joins equal neighbours.</summary>
     public void TidyChanged() => _changed.ForEach(Tidy);
 
-    /// <summary>Encodes the pages that have changed since the last call.</summary>
-    public StoredPage[] TakeChanges()
+    /// <summary>Encodes the pages that have changed since the last call. See <see cref="PageFormat.Write"/>.</summary>
+    public StoredPage[] TakeChanges(QueueTime? now)
     {
         var changes = new StoredPage[_changed.Count];
         for (int i = 0; i < changes.Length; i++)
@@ -156,7 +162,7 @@ internal sealed class QueuePages(FailureLatch latch)
             QueuePage page = _changed[i];
             Tidy(page);
             page.HasChanged = false;
-            changes[i] = new StoredPage(page.Number, PageFormat.Write(page));
+            changes[i] = new StoredPage(page.Number, PageFormat.Write(page, now));
             if (page.Ranges.Count == 0)
             {
                 _pages.Remove(page.Number);

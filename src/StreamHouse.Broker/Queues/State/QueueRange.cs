@@ -21,6 +21,7 @@ internal enum RejectCause : byte
     UnreadableTime = 2,
     DistantTime = 3,
     UnreadableBatch = 4,
+    Expired = 5,
 }
 
 /// <summary>The kinds of ranges that can be found and counted. A range can be of several.</summary>
@@ -31,6 +32,12 @@ internal enum RangeKind
     Held,
     Rejected,
     Dead,
+
+    /// <summary>The dead ranges that have expired, and not failed.</summary>
+    Expired,
+
+    /// <summary>The ready ranges that were not redriven.</summary>
+    Expirable,
     Unhashed,
 }
 
@@ -46,12 +53,25 @@ internal readonly record struct QueueRange(long First, int Count, RangeState Sta
 
     public byte Deliveries { get; init; }
 
+    /// <summary>How often a close has returned its last delivery. This is not stored.</summary>
+    public byte Sparings { get; init; }
+
     /// <summary>A ready range has its due time in ms on the wall clock, or 0. A held one has its lock's monotonic end.</summary>
     public long Time { get; init; }
 
     public long Holder { get; init; }
 
+    /// <summary>If a scheduled record with a key has become due, the cursor at that time. It is behind all offsets below that. Otherwise 0.</summary>
+    /// <remarks>Only a ready range has it, so it shares the memory of <see cref="Holder"/>.</remarks>
+    public long JoinedAt { get => State == RangeState.Ready ? Holder : 0; init => Holder = value; }
+
     public int LockMs { get; init; }
+
+    /// <summary>Whether its holder cannot acknowledge it at another leader.</summary>
+    public bool EndsWithLeader { get; init; }
+
+    /// <summary>Whether it was dead before. It does not expire, because its letter stands in for the record.</summary>
+    public bool IsRedriven { get; init; }
 
     /// <summary>The hash of the record's key, or one of the constants.</summary>
     public ulong Key { get; init; }
@@ -67,16 +87,21 @@ internal readonly record struct QueueRange(long First, int Count, RangeState Sta
 
     public bool HasKey => Key > NoKey;
 
+    /// <summary>Whether it waits for the time of its first delivery. It is in no key's line until then.</summary>
+    public bool IsScheduled => State == RangeState.Ready && Deliveries == 0 && Time != 0;
+
     /// <summary>A bit for each of its kinds.</summary>
     public int Kinds
     {
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
         get => (IsOpen && Key == UnknownKey ? Bit(RangeKind.Unhashed) : 0) | State switch
         {
-            RangeState.Ready => Bit(RangeKind.Open) | (Time == 0 && !IsBlocked ? Bit(RangeKind.Takeable) : 0),
+            RangeState.Ready => Bit(RangeKind.Open)
+                | (Time == 0 && !IsBlocked ? Bit(RangeKind.Takeable) : 0)
+                | (IsRedriven ? 0 : Bit(RangeKind.Expirable)),
             RangeState.Held => Bit(RangeKind.Open) | Bit(RangeKind.Held),
             RangeState.Rejected => Bit(RangeKind.Open) | Bit(RangeKind.Rejected),
-            RangeState.Dead => Bit(RangeKind.Dead),
+            RangeState.Dead => Bit(RangeKind.Dead) | (Cause == RejectCause.Expired ? Bit(RangeKind.Expired) : 0),
             _ => 0,
         };
     }
@@ -92,8 +117,8 @@ internal readonly record struct QueueRange(long First, int Count, RangeState Sta
 
     /// <summary>The same records in another state, without a time or a holder.</summary>
     public QueueRange As(RangeState state) => state == RangeState.Dead
-        ? new(First, Count, state) { Key = NoKey }
-        : new(First, Count, state) { Deliveries = Deliveries, Key = Key, IsBlocked = IsBlocked };
+        ? new(First, Count, state) { Key = NoKey, Cause = Cause == RejectCause.Expired ? Cause : default }
+        : new(First, Count, state) { Deliveries = Deliveries, Sparings = Sparings, Key = Key, IsBlocked = IsBlocked, IsRedriven = IsRedriven };
 
     // Scheduled neighbours differ in their times, which is quick to see.
     public bool IsContinuedBy(in QueueRange next) => Time == next.Time && End == next.First && IsLike(next);

@@ -11,17 +11,18 @@ namespace StreamHouse.Broker.Queues.State;
 /// </summary>
 internal sealed class QueueState
 {
-    public const int DeadRangesMax = 100_000;
+    /// <summary>A trim of offsets that no take has reached gives letters to at most this many. Otherwise it would stop the queue for hours.</summary>
+    public const int TrimmedLettersMax = 100_000;
 
     private readonly FailureLatch _latch;
     private KeyLines? _keys;
-    private long _expired;
+    private List<QueueRange>? _joining;
 
     public QueueState(QueueRow row, IReadOnlyList<StoredPage> pages, QueueRules rules, QueueTime now, FailureLatch? latch = null)
     {
         _latch = latch ?? new();
         Pages = new QueuePages(_latch);
-        (Cursor, _expired, Rules, Now) = (row.Cursor, row.Counts.Expired, rules, now);
+        (Cursor, Rules, Now) = (row.Cursor, rules, now);
         List<QueueRange> ranges = [];
         foreach (StoredPage page in pages)
         {
@@ -31,9 +32,12 @@ internal sealed class QueueState
                 Pages.Add(range, isChange: false);
             }
         }
+        Dead = new DeadRecords(Pages, row.Counts);
     }
 
     public QueuePages Pages { get; }
+
+    public DeadRecords Dead { get; }
 
     public QueueTally Tally { get; init; } = new();
 
@@ -62,7 +66,7 @@ internal sealed class QueueState
             long ready = Pages.RecordsOf(RangeKind.Takeable);
             long held = Pages.RecordsOf(RangeKind.Held);
             long rejected = Pages.RecordsOf(RangeKind.Rejected);
-            return new(ready, held, Pages.RecordsOf(RangeKind.Open) - ready - held - rejected, rejected, Pages.RecordsOf(RangeKind.Dead), _expired);
+            return new(ready, held, Pages.RecordsOf(RangeKind.Open) - ready - held - rejected, rejected, Dead.Failed, Dead.Expired);
         }
     }
 
@@ -75,7 +79,11 @@ internal sealed class QueueState
             Tally.Add(QueueEvent.Abandoned, range.Count);
             Release(range, Rules.BackoffAfter(range.Deliveries) - (now.Monotonic - range.Time));
         }
-        Pages.MarkDue(now.Wall);
+        Pages.MarkDue(now.Wall, _keys is null ? null : _joining ??= []);
+        if (_joining is { Count: > 0 })
+        {
+            _keys!.Join(_joining, Cursor);
+        }
     }
 
     /// <summary>Makes the scheduled records due. Without schedules, retention would not wait for them.</summary>
@@ -83,9 +91,23 @@ internal sealed class QueueState
     {
         foreach (QueueRange range in Pages.All(RangeKind.Open))
         {
-            if (range is { State: RangeState.Ready, Deliveries: 0, Time: not 0 })
+            if (range.IsScheduled)
             {
-                Pages.Put(range with { Time = 0 }, isChange: false);
+                // The next advance makes it due, and lines it up.
+                Pages.Put(range with { Time = 1 }, isChange: false);
+            }
+        }
+    }
+
+    /// <summary>Makes the records ready that their holders cannot acknowledge at a new leader. With key order they wait for their locks.</summary>
+    public void FollowLeader()
+    {
+        foreach (QueueRange range in Pages.All(RangeKind.Held))
+        {
+            if (range.EndsWithLeader && !Rules.IsOrdered)
+            {
+                // The record has not failed, so it does not die of this.
+                Return(range, Math.Min(range.Deliveries, Rules.DeliveryLimit - 1));
             }
         }
     }
@@ -125,7 +147,7 @@ internal sealed class QueueState
         {
             int count = (int)Math.Min(end - Cursor, QueuePage.Offsets - (Cursor % QueuePage.Offsets));
             QueueRange range = new(Cursor, count, RangeState.Ready) { Key = key, Time = due > Now.Wall ? due : 0 };
-            range = _keys is not null && range.HasKey ? _keys.Enter(range) : range;
+            range = _keys is not null && range is { HasKey: true, IsScheduled: false } ? _keys.Enter(range) : range;
             Pages.Add(range);
             Cursor = range.End;
             if (cause is { } rejection)
@@ -138,16 +160,22 @@ internal sealed class QueueState
     /// <summary>Finishes offsets that have no record to deliver, unless a worker holds them.</summary>
     public void Skip(long first, long end)
     {
-        FinishUnheld(first, end);
+        foreach (QueueRange range in Pages.All(RangeKind.Open, first, end))
+        {
+            if (range.State != RangeState.Held)
+            {
+                Finish(range);
+            }
+        }
         Cursor = Cursor >= first ? Math.Max(Cursor, end) : Cursor;
     }
 
     /// <summary>Gives a takeable range to a worker, and counts the delivery.</summary>
-    public TakenRange Hold(in QueueRange range, long holder, int lockMs)
+    public TakenRange Hold(in QueueRange range, long holder, int lockMs, bool endsWithLeader = false)
     {
         Invariant.Check(range.Deliveries < Rules.DeliveryLimit, "No count passes the limit.", _latch);
         QueueRange held = range.As(RangeState.Held) with { Deliveries = (byte)(range.Deliveries + 1), Holder = holder, LockMs = lockMs };
-        Change(range, held with { Time = Now.Monotonic + lockMs });
+        Change(range, held with { Time = Now.Monotonic + lockMs, EndsWithLeader = endsWithLeader });
         Tally.Add(QueueEvent.Delivered, range.Count);
         HasDelivered = true;
         return new TakenRange(held.First, held.End - 1, held.Deliveries);
@@ -170,10 +198,28 @@ internal sealed class QueueState
         }
     }
 
+    /// <summary>Makes a held range ready at once, with this count of deliveries.</summary>
+    public void Return(in QueueRange range, int deliveries) => Change(range, range.As(RangeState.Ready) with { Deliveries = (byte)deliveries });
+
     public void Reject(in QueueRange range, RejectCause cause)
     {
-        Tally.Add(QueueEvent.Rejected, range.Count);
-        Change(range, Rules.DeadLetters.Length == 0 ? range.As(RangeState.Dead) : range.As(RangeState.Rejected) with { Cause = cause });
+        Tally.Add(cause == RejectCause.Expired ? QueueEvent.Expired : QueueEvent.Rejected, range.Count);
+
+        // A scheduled record is in no line, and must not enter one at the next load.
+        QueueRange rejected = range.As(RangeState.Rejected) with { Cause = cause, Key = range.IsScheduled ? QueueRange.NoKey : range.Key };
+        Change(range, Rules.DeadLetters.Length == 0 ? rejected.As(RangeState.Dead) : rejected);
+    }
+
+    /// <summary>Lets the redriven records below an offset wait.</summary>
+    public void Postpone(long end, long waitMs)
+    {
+        foreach (QueueRange range in Pages.All(RangeKind.Takeable, 0, end))
+        {
+            if (range.IsRedriven)
+            {
+                Pages.Put(range with { Time = Now.Wall + waitMs }, isChange: false);
+            }
+        }
     }
 
     /// <summary>Makes rejected records dead. Their letters are durable, or the group wants none.</summary>
@@ -185,28 +231,35 @@ internal sealed class QueueState
         }
     }
 
-    /// <summary>Makes dead records ready, without a count and outside key order. Returns their number.</summary>
-    public long Redrive(long first, long end)
+    /// <summary>Lets the ready records below an offset expire. A worker can still finish those that it holds.</summary>
+    /// <param name="end">The offset.</param>
+    /// <param name="getsLetters">Otherwise the records are only counted.</param>
+    public void ExpireReady(long end, bool getsLetters)
     {
-        long records = 0;
-        foreach (QueueRange range in Pages.All(RangeKind.Dead, first, end))
+        foreach (QueueRange range in Pages.All(RangeKind.Expirable, 0, end))
         {
-            Pages.Put(range.As(RangeState.Ready));
-            records += range.Count;
+            if (getsLetters)
+            {
+                Reject(range, RejectCause.Expired);
+            }
+            else
+            {
+                Finish(range);
+                CountExpired(range.Count);
+            }
         }
-        return records;
     }
 
-    /// <summary>Counts the open records below the log's start as expired. A worker can still finish those that it holds.</summary>
-    public void ExpireBelow(long logStart)
+    /// <summary>Like <see cref="ExpireReady"/> for records that the log has lost. The cursor moves to the log's start.</summary>
+    public void ExpireBelow(long logStart, bool getsLetters)
     {
-        long records = FinishUnheld(0, logStart) + Math.Max(0, logStart - Cursor);
-        FinishAll(RangeKind.Dead, 0, logStart);
-        if (records > 0)
+        ExpireReady(logStart, getsLetters);
+        if (Cursor < logStart)
         {
-            Cursor = Math.Max(Cursor, logStart);
-            _expired += records;
-            Tally.Add(QueueEvent.Expired, records);
+            long firstWithLetter = getsLetters ? Math.Max(Cursor, logStart - TrimmedLettersMax) : logStart;
+            CountExpired(firstWithLetter - Cursor);
+            Cursor = firstWithLetter;
+            Admit(logStart, QueueRange.NoKey, cause: RejectCause.Expired);
         }
     }
 
@@ -219,19 +272,17 @@ internal sealed class QueueState
         Cursor = Math.Min(Cursor, end);
     }
 
-    /// <summary>Encodes the pages that have changed since the last call. It first forgets the oldest dead ranges beyond the limits.</summary>
-    public StoredPage[] TakeChanges(long deadBytesMax = long.MaxValue)
+    /// <summary>Encodes the pages that have changed since the last call. See <see cref="PageFormat.Write"/>.</summary>
+    public StoredPage[] TakeChanges(QueueTime? now, long deadBytesMax = long.MaxValue)
     {
-        if (Pages.RangesOf(RangeKind.Dead) > DeadRangesMax || Pages.DeadBytes > deadBytesMax)
-        {
-            Pages.TidyChanged();
-            double kept = Math.Min(DeadRangesMax, Pages.RangesOf(RangeKind.Dead) * (double)deadBytesMax / Math.Max(1, Pages.DeadBytes));
-            for (QueuePages.Walk oldest = Pages.All(RangeKind.Dead); Pages.RangesOf(RangeKind.Dead) > kept && oldest.MoveNext();)
-            {
-                Finish(oldest.Current);
-            }
-        }
-        return Pages.TakeChanges();
+        Dead.Limit(deadBytesMax);
+        return Pages.TakeChanges(now);
+    }
+
+    private void CountExpired(long records)
+    {
+        Dead.CountExpired(records);
+        Tally.Add(QueueEvent.Expired, records);
     }
 
     private void FinishAll(RangeKind kind, long first, long end)
@@ -242,24 +293,10 @@ internal sealed class QueueState
         }
     }
 
-    private long FinishUnheld(long first, long end)
-    {
-        long records = 0;
-        foreach (QueueRange range in Pages.All(RangeKind.Open, first, end))
-        {
-            if (range.State != RangeState.Held)
-            {
-                Finish(range);
-                records += range.Count;
-            }
-        }
-        return records;
-    }
-
     private void Change(in QueueRange before, in QueueRange after)
     {
         Pages.Put(after);
-        if (before.HasKey)
+        if (before is { HasKey: true, IsScheduled: false })
         {
             _keys?.OnChanged(before, after);
         }

@@ -7,6 +7,9 @@ namespace StreamHouse.Broker.Queues.State;
 /// <summary>Checks the acknowledgements of a worker, and applies all of them or none.</summary>
 internal static class Settling
 {
+    /// <summary>How often a close may return a last delivery. A worker can also close because of the record, and that must end.</summary>
+    public const int SparingsMax = 50;
+
     public static BrokerErrorCode Settle(this QueueState state, Settlement settlement)
     {
         if (settlement.Kind is SettlementKind.Closed or SettlementKind.Disconnected)
@@ -14,7 +17,7 @@ internal static class Settling
             // A consumer without a connection may still work, so with key order its records wait for their locks.
             if (settlement.Kind == SettlementKind.Closed || !state.Rules.IsOrdered)
             {
-                Apply(state, settlement.Holder, new Acknowledgement(0, state.Cursor - 1, AcknowledgeType.Release));
+                EndSession(state, settlement);
             }
             return BrokerErrorCode.None;
         }
@@ -31,9 +34,36 @@ internal static class Settling
         }
         for (int i = 0; i < acks.Count; i++)
         {
-            Apply(state, settlement.Holder, acks[i]);
+            Apply(state, settlement, acks[i]);
         }
         return BrokerErrorCode.None;
+    }
+
+    // A member may acknowledge through any of its sessions, but the end of a session concerns only that one.
+    private static bool IsHolder(Settlement settlement, in QueueRange range) => settlement.Kind == SettlementKind.Session
+        ? SessionHolder.AreOneMember(range.Holder, settlement.Holder)
+        : range.Holder == settlement.Holder;
+
+    // Clients fetch ahead, so after an orderly close a record has not failed. No backoff begins, and a last delivery is not used up.
+    private static void EndSession(QueueState state, Settlement settlement)
+    {
+        bool isOrderly = settlement.Kind == SettlementKind.Closed;
+        foreach (QueueRange range in state.Pages.All(RangeKind.Held))
+        {
+            if (!IsHolder(settlement, range))
+            {
+                continue;
+            }
+            state.Tally.Add(QueueEvent.Released, range.Count);
+            if (isOrderly && range.Deliveries >= state.Rules.DeliveryLimit && range.Sparings < SparingsMax)
+            {
+                state.Return(range with { Sparings = (byte)(range.Sparings + 1) }, state.Rules.DeliveryLimit - 1);
+            }
+            else
+            {
+                state.Release(range, isOrderly ? 0 : state.Rules.BackoffAfter(range.Deliveries));
+            }
+        }
     }
 
     private static BrokerErrorCode Check(QueueState state, Settlement settlement, in Acknowledgement ack, long start)
@@ -56,7 +86,7 @@ internal static class Settling
         (long first, long end, long held) = (Math.Max(ack.First, start), ack.Last + 1, 0);
         foreach (QueueRange range in state.Pages.All(RangeKind.Open, first, end))
         {
-            if (range.State != RangeState.Held || range.Holder != settlement.Holder || (isRenewal && !state.Rules.Renews))
+            if (range.State != RangeState.Held || !IsHolder(settlement, range) || (isRenewal && !state.Rules.Renews))
             {
                 return BrokerErrorCode.InvalidRecordState;
             }
@@ -68,21 +98,26 @@ internal static class Settling
             : BrokerErrorCode.InvalidRecordState;
     }
 
-    private static void Apply(QueueState state, long holder, in Acknowledgement ack)
+    private static void Apply(QueueState state, Settlement settlement, in Acknowledgement ack)
     {
         foreach (QueueRange range in state.Pages.All(RangeKind.Held, Math.Max(0, ack.First), ack.Last + 1))
         {
-            if (range.Holder == holder)
+            if (IsHolder(settlement, range))
             {
-                Apply(state, range, ack.Type, (long?)ack.Time?.TotalMilliseconds);
+                Apply(state, range, ack);
             }
         }
     }
 
-    private static void Apply(QueueState state, in QueueRange range, AcknowledgeType type, long? ms)
+    private static void Apply(QueueState state, in QueueRange range, in Acknowledgement ack)
     {
-        switch (type)
+        long? ms = (long?)ack.Time?.TotalMilliseconds;
+        switch (ack.Type)
         {
+            case AcknowledgeType.Release when ack.IsUnsent == true:
+                state.Tally.Add(QueueEvent.Released, range.Count);
+                state.Return(range, range.Deliveries - 1);
+                break;
             case AcknowledgeType.Release:
                 state.Tally.Add(QueueEvent.Released, range.Count);
                 state.Release(range, ms ?? state.Rules.BackoffAfter(range.Deliveries));
