@@ -576,6 +576,18 @@ internal enum EngineBreak
     /// <summary>A server ends all locks when it loads a queue.</summary>
     ForgetHolders,
 
+    /// <summary>A server starts all locks anew when it loads a queue.</summary>
+    RestartLocks,
+
+    /// <summary>A server lets a record that is not due block its key.</summary>
+    ScheduleBlocksKey,
+
+    /// <summary>A server forgets the dead records that the log has lost.</summary>
+    ForgetDeadRecords,
+
+    /// <summary>A server deletes an unfinished record before its letter has a copy.</summary>
+    ExpireBeforeLetter,
+
     /// <summary>A server confirms a renewal without a write.</summary>
     RenewFromMemory,
 
@@ -593,6 +605,12 @@ internal enum EngineBreak
 
     /// <summary>A server does not count the deliveries of a closed session.</summary>
     RefundOnClose,
+
+    /// <summary>An orderly close uses up a last delivery.</summary>
+    KillAtClose,
+
+    /// <summary>Each member of a share group gets all partitions.</summary>
+    AssignAllPartitions,
 
     /// <summary>A server sends a last delivery together with other records.</summary>
     LastDeliveryInBatch,

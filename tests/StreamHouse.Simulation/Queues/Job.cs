@@ -71,6 +71,9 @@ internal sealed class Delivery(Job job, int count, long holder, TimeSpan lockTim
     /// <summary>The wait that its release has named.</summary>
     public TimeSpan? Delay { get; set; }
 
+    /// <summary>Whether the worker has closed its session in an orderly way.</summary>
+    public bool IsClosed { get; set; }
+
     /// <summary>Whether the verdict has certainly had no effect.</summary>
     public bool IsRefused { get; set; }
 

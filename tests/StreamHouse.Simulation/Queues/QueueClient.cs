@@ -39,7 +39,7 @@ internal sealed class QueueClient(QueueRun queue)
             deliveries.Add(new(job, record.Count, terms.Holder, terms.Lock!.Value) { AskedAt = sentAt + taken.Waited, ReceivedAt = Now });
             queue.Kernel.Trace.Add("worker", $"gets {deliveries[^1]} until {deliveries[^1].LockedUntil}");
         }
-        Model.Receive(deliveries, queue.World.ClocksAgree);
+        Model.Receive(deliveries);
         return deliveries;
     }
 
@@ -58,6 +58,10 @@ internal sealed class QueueClient(QueueRun queue)
         if (kind == SettlementKind.Closed || Model.OrderedSince is null)
         {
             held.ForEach(delivery => delivery.GivenUpAt ??= Now);
+        }
+        if (kind == SettlementKind.Closed)
+        {
+            held.ForEach(delivery => (delivery.Delay, delivery.IsClosed) = (TimeSpan.Zero, true));
         }
         Settlement[] ends = [.. held.Select(delivery => SettlementOf(delivery, kind, [])).DistinctBy(end => end.Partition)];
         return queue.TryAsync(b => b.Queues.SettleAsync(QueueRun.Group, ends, default));

@@ -26,6 +26,9 @@ internal sealed class QueueIncident(string name, Func<QueueRun, Task> play) : Sc
         OnServer("lost letter", LoseLetterAsync),
         OnServer("queue starts", StartAnewAsync),
         OnServer("distant schedule", ScheduleAsync),
+        OnServer("restarted lock", RestartLockAsync),
+        OnServer("scheduled key", ScheduleKeyAsync),
+        OnServer("expired jobs", ExpireAsync),
         new QueueIncident("shortened queue", ShortenAsync),
         new QueueIncident("restored queue", RestoreAsync),
     ];
@@ -184,6 +187,47 @@ internal sealed class QueueIncident(string name, Func<QueueRun, Task> play) : Sc
         await q.TryTakeAsync(waitSeconds: 1);
         q.Run.Heal();
         await q.DoAsync(b => b.TopicAdmin.SetConfigAsync(q.Topic.Id, q.Topic.Config.With("retention.ms", "5000"), default));
+    }
+
+    // The server restarts late in the lock of a worker that has died.
+    private static async Task RestartLockAsync(QueueRun q)
+    {
+        await q.CreateAsync();
+        await q.SendAsync();
+        TakeTerms terms = new(0, 1, 1 << 20) { Lock = TimeSpan.FromSeconds(40) };
+        Delivery held = (await q.Client.TakeAsync(terms, TimeSpan.FromSeconds(10), []))![0];
+        await q.WaitAsync(25);
+        q.World.Nodes[0].Kill();
+        await q.Run.UntilAsync(() => q.Kernel.Now > held.LockedUntil, "the end of the lock");
+        await q.HandleAsync();
+    }
+
+    // A record passes one of its key that is not due yet.
+    private static async Task ScheduleKeyAsync(QueueRun q)
+    {
+        q.Model.OrderedSince = TimeSpan.Zero;
+        await q.SetAsync((QueueRules.DelayMaxName, 60_000), (QueueRules.OrderName, "key"));
+        await q.CreateAsync();
+        await q.SendAsync(dueInSeconds: 20);
+        await q.SendAsync();
+        await q.HandleAsync();
+    }
+
+    // Retention deletes a dead record, and one that no take has reached. A redrive brings both back.
+    private static async Task ExpireAsync(QueueRun q)
+    {
+        await q.AddLettersAsync(Durability.Local, copies: true);
+        await q.CreateAsync();
+        await q.SendAsync();
+        await q.HandleAsync(AcknowledgeType.Reject);
+        await q.SendAsync();
+        await q.DoAsync(b => b.TopicAdmin.SetConfigAsync(q.Topic.Id, q.Topic.Config.With("retention.ms", "1000"), default));
+        await q.Run.UntilAsync(() => q.World.Nodes[0].Broker?.Partitions.Describe(q.Topic.Id)[0].LogStartOffset == 2, "the retention");
+        await q.DoAsync(b => b.TopicAdmin.SetConfigAsync(q.Topic.Id, q.Topic.Config, default));
+        q.Model.Trims.Add((0, 2));
+        await q.RedriveAsync(0, 0, 1);
+        await q.HandleAsync();
+        await q.HandleAsync();
     }
 
     // A worker writes the next record before it accepts one. That chain must continue after the restore of a checkpoint.

@@ -24,6 +24,9 @@ internal sealed class QueueModel(Func<Job, RangeState> storedStateOf)
     /// <summary>Whether keys keep their order across partitions, as in a split.</summary>
     public bool SpansPartitions { get; set; }
 
+    /// <summary>Whether the servers' clocks agree. Otherwise schedules can be wrong, and a lock can end early when its leader changes.</summary>
+    public Func<bool> ClocksAgree { get; init; } = static () => true;
+
     /// <summary>Each request for a trim, whatever its outcome.</summary>
     public List<(int Partition, long Before)> Trims { get; } = [];
 
@@ -40,8 +43,10 @@ internal sealed class QueueModel(Func<Job, RangeState> storedStateOf)
 
     public bool IsDead(Job job) => job.Place is not null && storedStateOf(job) == RangeState.Dead;
 
+    public bool IsTrimmed(int partition, long offset) => Trims.Exists(trim => trim.Partition == partition && offset < trim.Before);
+
     /// <summary>Checks the records of one response.</summary>
-    public void Receive(IReadOnlyList<Delivery> response, bool clocksAgree)
+    public void Receive(IReadOnlyList<Delivery> response)
     {
         foreach (Delivery delivery in response)
         {
@@ -50,11 +55,14 @@ internal sealed class QueueModel(Func<Job, RangeState> storedStateOf)
             Require(job.BadTime is null || RedrivesOf(job) > 0, $"A worker gets {job}, whose time is '{job.BadTime}'.");
             Require(!(job.AcceptedAt <= delivery.AskedAt), $"A worker gets {job} again after a confirmed accept.");
             Require(delivery.Count >= 1 && delivery.Count <= Limit, $"A worker gets {delivery}, but the limit is {Limit}.");
-            Require(job.Deliveries.Count(other => other.Count == delivery.Count) <= RedrivesOf(job), $"A worker gets {delivery} a second time.");
+
+            // An orderly close returns a last delivery.
+            int repeats = job.Deliveries.Count(other => other.Count == delivery.Count && !(other.IsClosed && other.Count == Limit));
+            Require(repeats <= RedrivesOf(job), $"A worker gets {delivery} a second time.");
             Require(delivery.Count < Limit || response.Count == 1, $"The last delivery of {job} is not alone in its response.");
             CheckLocks(delivery);
             CheckOrder(delivery);
-            Require(!clocksAgree || !(delivery.ReceivedAt + Rounding < DueOf(delivery)), $"A worker gets {delivery} before its time.");
+            Require(!ClocksAgree() || !(delivery.ReceivedAt + Rounding < DueOf(delivery)), $"A worker gets {delivery} before its time.");
             job.Deliveries.Add(delivery);
         }
     }
@@ -62,7 +70,7 @@ internal sealed class QueueModel(Func<Job, RangeState> storedStateOf)
     /// <summary>Checks the response to an acknowledgement.</summary>
     public void Settle(Delivery delivery, AcknowledgeType type, SettlementKind kind, BrokerErrorCode outcome, TimeSpan sentAt, TimeSpan now)
     {
-        bool isInTime = now < delivery.LockedUntil;
+        bool isInTime = ClocksAgree() && now < delivery.LockedUntil;
         if (outcome == BrokerErrorCode.InvalidRecordState && !(delivery.GivenUpAt < sentAt))
         {
             Require(!isInTime, $"The {type} of {delivery} is refused, although its lock is valid.");
@@ -91,17 +99,17 @@ internal sealed class QueueModel(Func<Job, RangeState> storedStateOf)
         foreach (Job job in Jobs.Where(job => job.IsOwed))
         {
             bool isDead = dead.Contains(job), hasLetter = letters?.Contains(job) == true;
-            bool mayBeRejected = job.BadTime is not null || job.MayHave(AcknowledgeType.Reject);
+            bool mayBeRejected = job.BadTime is not null || job.MayHave(AcknowledgeType.Reject) || IsTrimmed(job);
             Require(!isDead || letters is null || hasLetter, $"No letter tells of the death of {job}.");
             Require(mayBeRejected || letters?[job].All(count => count == Limit) != false, $"A letter tells that {job} has died before the limit.");
             Require(
-                job.AcceptedAt is null || !(isDead || (hasLetter && RedrivesOf(job) == 0 && !IsTrimmed(job))),
+                job.AcceptedAt is null || !(isDead || (hasLetter && RedrivesOf(job) == 0)),
                 $"The accept of {job} was confirmed, but it has died.");
-            // A trim removes dead records without counting them. Only letters tell those from the expired ones.
             if (!isDead && !job.MayHave(AcknowledgeType.Accept))
             {
                 Require(IsTrimmed(job), $"The queue has lost {job}: it is not accepted, dead or trimmed.");
-                Require(letters is null || hasLetter || --uncounted[job.Place!.Value.Partition] >= 0, $"The expiry of {job} is not counted.");
+                Require(letters is null, $"The queue has forgotten {job} after a trim.");
+                Require(--uncounted[job.Place!.Value.Partition] >= 0, $"The expiry of {job} is not counted.");
             }
         }
     }
@@ -117,7 +125,7 @@ internal sealed class QueueModel(Func<Job, RangeState> storedStateOf)
 
     private static Delivery? Before(Delivery delivery) => delivery.Job.Deliveries.Find(other => other.Count == delivery.Count - 1);
 
-    private bool IsTrimmed(Job job) => job.Place is var (partition, offset) && Trims.Exists(t => t.Partition == partition && offset < t.Before);
+    private bool IsTrimmed(Job job) => job.Place is var (partition, offset) && IsTrimmed(partition, offset);
 
     private int RedrivesOf(Job job) =>
         job.Place is var (partition, offset) ? Redrives.Count(r => r.Partition == partition && r.First <= offset && offset <= r.Last) : 0;
@@ -148,7 +156,7 @@ internal sealed class QueueModel(Func<Job, RangeState> storedStateOf)
         Delivery? rival = delivery.Job.Deliveries.Find(other => other != delivery && other.Overlaps(delivery))
             ?? OthersOfKey(delivery.Job).SelectMany(job => job.Deliveries)
                 .FirstOrDefault(other => other.Overlaps(delivery) && (MustWait(delivery, other) || MustWait(other, delivery)));
-        Require(rival is null, $"Two locks are valid at once: {rival} and {delivery}.");
+        Require(rival is null || !ClocksAgree(), $"Two locks are valid at once: {rival} and {delivery}.");
 
         bool MustWait(Delivery one, Delivery other) => one.AskedAt >= OrderedSince
             && (other.AskedAt >= OrderedSince || (other.ReceivedAt <= one.AskedAt && AreNeighbours(one.Job, other.Job)));
@@ -157,8 +165,12 @@ internal sealed class QueueModel(Func<Job, RangeState> storedStateOf)
     private void CheckOrder(Delivery delivery)
     {
         Job? passed = delivery.AskedAt >= OrderedSince
-            ? OthersOfKey(delivery.Job).Find(other => other.Number < delivery.Job.Number && other.AcceptedAt is null && IsOpen(other))
+            ? OthersOfKey(delivery.Job).Find(other => IsAhead(other) && other.AcceptedAt is null && IsOpen(other))
             : null;
         Require(passed is null, $"A worker gets {delivery.Job} while {passed} is open.");
+
+        // A scheduled record joins its key's line when the leader finds it due. Workers know that only from its delivery.
+        bool IsAhead(Job other) => other.Number < delivery.Job.Number
+            && (other.Due is null || other.Deliveries.Exists(earlier => earlier.ReceivedAt <= delivery.AskedAt));
     }
 }

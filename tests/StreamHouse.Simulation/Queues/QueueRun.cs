@@ -28,7 +28,7 @@ internal sealed class QueueRun
 
     public QueueRun(SimRun run)
     {
-        (Run, Model) = (run, new(ReadState));
+        (Run, Model) = (run, new(ReadState) { ClocksAgree = () => run.World.ClocksAgree });
         (Client, Producer) = (new(this), new(this));
     }
 
@@ -57,7 +57,8 @@ internal sealed class QueueRun
         Topic = await AskAsync(b => b.TopicAdmin.CreateAsync(TopicName, partitions, durability, EngineOptions.Topic, default));
         await SetAsync(
             (QueueRules.IsolationName, "read_committed"), (QueueRules.DeliveryLimitName, Model.Limit),
-            (QueueRules.BackoffName, Model.Backoff.TotalMilliseconds), (QueueRules.OrderName, Model.OrderedSince is null ? "none" : "key"));
+            (QueueRules.BackoffName, Model.Backoff.TotalMilliseconds), (QueueRules.OrderName, Model.OrderedSince is null ? "none" : "key"),
+            (QueueRules.DeadLettersName, ""));
     }
 
     public async Task AddLettersAsync(Durability durability, bool copies)
@@ -150,7 +151,7 @@ internal sealed class QueueRun
 
     private async Task<ILookup<Job, int>> ReadLettersAsync(TopicPartition partition)
     {
-        List<(Job Job, int Count)> letters = [];
+        List<(Job? Job, int Count)> letters = [];
         for (long next = 0, end = 1; next < end;)
         {
             long from = next;
@@ -169,23 +170,24 @@ internal sealed class QueueRun
                 }
             }
         }
-        return letters.ToLookup(letter => letter.Job, letter => letter.Count);
+        return letters.Where(letter => letter.Job is not null).ToLookup(letter => letter.Job!, letter => letter.Count);
     }
 
-    private (Job, int) ReadLetter(in Records.Record letter)
+    private (Job?, int) ReadLetter(in Records.Record letter)
     {
         List<RecordHeader> headers = [];
         foreach (RecordHeaderView header in letter.Headers)
         {
             headers.Add(header.ToHeader());
         }
-        (int, long) place = (NumberOf("partition"), NumberOf("offset"));
+        (int Partition, long Offset) place = (NumberOf("partition"), NumberOf("offset"));
         Job? job = Model.Jobs.Find(job => job.Place == place && job.Outcome != Outcome.Hidden);
-        Require(job is not null, $"A letter names {place}, where no committed record is.");
+        // After a trim, the leader cannot know which offsets had markers or aborted records.
+        Require(job is not null || Model.IsTrimmed(place.Partition, place.Offset), $"A letter names {place}, where no committed record is.");
         Require(
-            letter.IsValueNull || int.Parse(letter.Value.Span, CultureInfo.InvariantCulture) == job!.Number,
+            letter.IsValueNull || int.Parse(letter.Value.Span, CultureInfo.InvariantCulture) == job?.Number,
             $"The letter of {job} has another record's value.");
-        return (job!, NumberOf("delivery.count"));
+        return (job, NumberOf("delivery.count"));
 
         int NumberOf(string name) => int.Parse(headers.Single(h => h.Key == $"__dlq.errors.{name}").ValueText!, CultureInfo.InvariantCulture);
     }

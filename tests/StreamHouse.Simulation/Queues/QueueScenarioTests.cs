@@ -26,7 +26,7 @@ public sealed class QueueScenarioTests
         QueueModel model = new(_ => RangeState.Held) { Limit = 2 };
         Delivery third = new(model.Make("a"), 3, 1, TimeSpan.FromSeconds(1)) { AskedAt = TimeSpan.Zero, ReceivedAt = TimeSpan.Zero };
 
-        Fails(() => model.Receive([third], clocksAgree: true), "the limit is 2");
+        Fails(() => model.Receive([third]), "the limit is 2");
     }
 
     [Fact]
@@ -36,8 +36,10 @@ public sealed class QueueScenarioTests
         Job job = model.Make("a");
         job.Place = (0, 0);
 
-        model.Audit([], Letters(), [1]);
-        Fails(() => model.Audit([], Letters(), [0]), "is not counted");
+        model.Audit([], null, [1]);
+        Fails(() => model.Audit([], null, [0]), "is not counted");
+        Fails(() => model.Audit([], Letters(), [1]), "has forgotten");
+        model.Trims.Clear();
         Fails(() => model.Audit([job], Letters(model.Limit - 1), [0]), "before the limit");
 
         ILookup<Job, int> Letters(params int[] counts) => counts.ToLookup(_ => job);

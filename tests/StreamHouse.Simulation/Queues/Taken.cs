@@ -23,7 +23,7 @@ internal sealed record Taken(List<TakenRecord> Records, List<BrokerErrorCode> Er
         return new(records, [.. result.Partitions.Select(p => p.Error).Where(e => e != BrokerErrorCode.None)], result.Settled, result.Waited);
     }
 
-    private static List<TakenRecord> Read(TakenRecords taken)
+    public static List<TakenRecord> Read(TakenRecords taken)
     {
         Dictionary<long, int> numbers = [];
         foreach (RecordBatchView batch in new RecordBatchWalker(taken.Batches.Span))

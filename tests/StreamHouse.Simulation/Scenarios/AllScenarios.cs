@@ -22,7 +22,8 @@ internal static class AllScenarios
         new Forwarding(), new References(), new Transactions(isLocal: false), new Transactions(isLocal: true),
         new GroupProtocols(), new LostStores(), new RaftNodes(), new RaftEngines(), new QuorumTopics(), new PlannedQuorum(), new LongWrites(),
         new RecoveryScenario(), new MirrorScenario(), new ActiveScenario(), new LateSchemas(),
-        .. BalanceScenarios.Every, .. ColdScenarios.Every, .. SplitScenarios.Every, new QueueScenario(), new MixedScenario(),
+        .. BalanceScenarios.Every, .. ColdScenarios.Every, .. SplitScenarios.Every, new QueueScenario(), new ShareMembers(),
+        new MixedScenario(),
     ];
 
     /// <summary>Finds a scenario by name, including those that run only in tests or on request.</summary>
