@@ -68,7 +68,9 @@ public sealed class QueueClient
         string topic, string group, IEnumerable<string> receipts, TimeSpan? lockDuration = null, CancellationToken ct = default) =>
         SettleAsync(topic, group, receipts, ReceiptAction.Renew, lockDuration, ct);
 
-    /// <summary>Makes dead records ready again, and returns their number. Null matches all. Offsets are inclusive, and need a partition.</summary>
+    /// <summary>
+    /// Makes dead and expired records ready again, and returns their number. Null matches all. Offsets are inclusive, and need a partition.
+    /// </summary>
     public async Task<long> RedriveAsync(
         string topic, string group, int? partition = null, long? firstOffset = null, long? lastOffset = null, CancellationToken ct = default)
     {
@@ -79,6 +81,19 @@ public sealed class QueueClient
             (request.FirstOffset, request.LastOffset) = (firstOffset ?? 0, lastOffset ?? long.MaxValue);
         }
         return (await Caller.CallAsync(QueueService.RedriveQueue, request, isRepeatable: false, ct).OffContext()).Records;
+    }
+
+    /// <summary>Forgets dead and expired records, and returns their number. Their letters stay. It chooses like <see cref="RedriveAsync"/>.</summary>
+    public async Task<long> DiscardAsync(
+        string topic, string group, int? partition = null, long? firstOffset = null, long? lastOffset = null, CancellationToken ct = default)
+    {
+        DiscardDeadRecordsRequest request = partition is { } number ? new() { Partition = number } : new();
+        (request.Topic, request.Group) = (topic, group);
+        if ((firstOffset ?? lastOffset) is not null)
+        {
+            (request.FirstOffset, request.LastOffset) = (firstOffset ?? 0, lastOffset ?? long.MaxValue);
+        }
+        return (await Caller.CallAsync(QueueService.DiscardDeadRecords, request, isRepeatable: false, ct).OffContext()).Records;
     }
 
     /// <summary>Starts a queue or one partition anew, without locks, counts or dead records. An offset needs a partition.</summary>

@@ -19,8 +19,8 @@ public sealed record QueuePartitionInfo(int Partition, long StartOffset, long En
 /// <param name="Held">A worker has them.</param>
 /// <param name="Waiting">They wait for their time, or for an older record of their key.</param>
 /// <param name="Rejected">They wait until their dead letters are stored.</param>
-/// <param name="Dead">They have failed, and can be redriven.</param>
-/// <param name="Expired">The topic lost them before they were finished.</param>
+/// <param name="Dead">They have failed, and stay until they are redriven or discarded.</param>
+/// <param name="Expired">Retention or a trim ended them unfinished. They stay like the dead ones.</param>
 public sealed record QueueRecordCounts(long Ready, long Held, long Waiting, long Rejected, long Dead, long Expired)
 {
     /// <summary>The unfinished records.</summary>

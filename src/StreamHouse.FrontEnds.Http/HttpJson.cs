@@ -114,5 +114,6 @@ namespace StreamHouse.FrontEnds.Http;
 [JsonSerializable(typeof(ReceiptOutcomes))]
 [JsonSerializable(typeof(QueueRedrive))]
 [JsonSerializable(typeof(RedrivenRecords))]
+[JsonSerializable(typeof(DiscardedRecords))]
 [JsonSerializable(typeof(QueueReset))]
 internal sealed partial class HttpJson : JsonSerializerContext;

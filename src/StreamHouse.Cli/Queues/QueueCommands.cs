@@ -13,7 +13,7 @@ internal sealed class QueueCommands(GlobalOptions globals, Terminal terminal)
 
     public Command Build() => new HelpfulCommand("queue", "Creates, shows and mends work queues, and receives their records")
     {
-        Create(), List(), Describe(), Receive(), Redrive(), Reset(), Delete(),
+        Create(), List(), Describe(), Receive(), Redrive(), Discard(), Reset(), Delete(),
     };
 
     private static Option<int?> Partition() =>
@@ -26,7 +26,8 @@ internal sealed class QueueCommands(GlobalOptions globals, Terminal terminal)
         new(name) { Description = description, HelpName = "DURATION", CustomParser = result => TimeText.ParseDuration(result) };
 
     private static string Contents(IReadOnlyList<QueuePartitionInfo> partitions) =>
-        $"{Plural.Of(partitions.Sum(p => p.Counts.Lag), "unfinished record")} and {Plural.Of(partitions.Sum(p => p.Counts.Dead), "dead one")}";
+        $"{Plural.Of(partitions.Sum(p => p.Counts.Lag), "unfinished record")} and "
+        + $"{Plural.Of(partitions.Sum(p => p.Counts.Dead + p.Counts.Expired), "dead one")}";
 
     private HelpfulCommand Create()
     {
@@ -110,7 +111,7 @@ internal sealed class QueueCommands(GlobalOptions globals, Terminal terminal)
         (Option<int?> partition, Option<OutputFormat> output) = (Partition(), Output.Option());
         Option<long?> first = Offset("--first-offset", "Only from this offset on"), last = Offset("--last-offset", "Only through this offset");
         HelpfulCommand command = new(
-            "redrive", "Makes dead records ready again, for this group only",
+            "redrive", "Makes dead and expired records ready again, for this group only",
             "streamctl queue redrive orders shipping", "streamctl queue redrive orders shipping -p 0 --first-offset 7 --last-offset 9")
         {
             partition, first, last, output,
@@ -119,6 +120,26 @@ internal sealed class QueueCommands(GlobalOptions globals, Terminal terminal)
         {
             long records = await client.Queues.RedriveAsync(topic, group, parse.GetValue(partition), parse.GetValue(first), parse.GetValue(last), ct);
             Report(parse.GetValue(output), new() { ["redriven"] = records }, $"Made {Plural.Of(records, "dead record")} ready again.");
+        });
+    }
+
+    private HelpfulCommand Discard()
+    {
+        (Option<int?> partition, Option<OutputFormat> output, Confirmation confirmation) = (Partition(), Output.Option(), new(terminal));
+        Option<long?> first = Offset("--first-offset", "Only from this offset on"), last = Offset("--last-offset", "Only through this offset");
+        HelpfulCommand command = new(
+            "discard", "Forgets dead and expired records. Their letters stay",
+            "streamctl queue discard orders shipping", "streamctl queue discard orders shipping -p 0 --last-offset 9")
+        {
+            partition, first, last, confirmation.Yes, output,
+        };
+        return OfQueue(command, async (parse, client, topic, group, ct) =>
+        {
+            (int? only, QueueInfo queue) = (parse.GetValue(partition), await client.Queues.DescribeAsync(topic, group, ct));
+            long dead = queue.Partitions.Where(p => only is null || p.Partition == only).Sum(p => p.Counts.Dead + p.Counts.Expired);
+            await confirmation.AskAsync(parse, $"This forgets up to {Plural.Of(dead, "dead or expired record")}. No redrive reaches them then.", ct);
+            long records = await client.Queues.DiscardAsync(topic, group, only, parse.GetValue(first), parse.GetValue(last), ct);
+            Report(parse.GetValue(output), new() { ["discarded"] = records }, $"Discarded {Plural.Of(records, "record")}.");
         });
     }
 

@@ -16,6 +16,9 @@ namespace StreamHouse.FrontEnds.Grpc.Queues;
 internal sealed class QueueService(IBroker broker, ConsumeOptions options, ResponseMemory memory, IHostApplicationLifetime lifetime)
     : Rpc.V1.QueueService.QueueServiceBase
 {
+    // Most gRPC clients refuse a message above 4 MiB, and its records would lose a delivery unseen. The results of settlements need room too.
+    private const int ResponseBytesMax = 3 << 20;
+
     public override async Task<QueueDescription> CreateQueue(CreateQueueRequest request, ServerCallContext context)
     {
         TopicDescription topic = await broker.RequireAsync(request.Topic);
@@ -38,7 +41,7 @@ internal sealed class QueueService(IBroker broker, ConsumeOptions options, Respo
     public override async Task<ReceiveResponse> Receive(ReceiveRequest request, ServerCallContext context)
     {
         TopicDescription topic = await broker.RequireAsync(request.Topic);
-        QueueReceiver receiver = new(broker, context.Caller(), request.Group, topic);
+        QueueReceiver receiver = new(broker, context.Caller(), request.Group, topic) { ResponseBytesMax = ResponseBytesMax };
         ReceiveTerms terms = new(
             request.MaxRecords == 0 ? 1 : request.MaxRecords,
             TimeSpan.FromMilliseconds(Math.Min(request.MaxWaitMs, options.WaitMax.TotalMilliseconds)),
@@ -73,6 +76,13 @@ internal sealed class QueueService(IBroker broker, ConsumeOptions options, Respo
     public override async Task<RedriveQueueResponse> RedriveQueue(RedriveQueueRequest request, ServerCallContext context) => new()
     {
         Records = await For(context).RedriveAsync(
+            request.Group, await broker.RequireAsync(request.Topic), request.HasPartition ? request.Partition : null,
+            request.HasFirstOffset ? request.FirstOffset : null, request.HasLastOffset ? request.LastOffset : null, context.CancellationToken),
+    };
+
+    public override async Task<DiscardDeadRecordsResponse> DiscardDeadRecords(DiscardDeadRecordsRequest request, ServerCallContext context) => new()
+    {
+        Records = await For(context).DiscardAsync(
             request.Group, await broker.RequireAsync(request.Topic), request.HasPartition ? request.Partition : null,
             request.HasFirstOffset ? request.FirstOffset : null, request.HasLastOffset ? request.LastOffset : null, context.CancellationToken),
     };

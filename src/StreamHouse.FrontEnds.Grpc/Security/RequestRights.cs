@@ -126,6 +126,7 @@ internal sealed class RequestRights(IBroker broker) : Interceptor
         ReceiveRequest r => [new(RightTo.UseQueue, r.Group), new(RightTo.UseQueueOfTopic, r.Topic)],
         SettleRequest r => [new(RightTo.UseQueue, r.Group), new(RightTo.UseQueueOfTopic, r.Topic)],
         RedriveQueueRequest r => [new(RightTo.UseQueue, r.Group), new(RightTo.UseQueueOfTopic, r.Topic)],
+        DiscardDeadRecordsRequest r => [new(RightTo.UseQueue, r.Group), new(RightTo.UseQueueOfTopic, r.Topic)],
         ResetQueueRequest r => [new(RightTo.UseQueue, r.Group), new(RightTo.UseQueueOfTopic, r.Topic)],
         DeleteQueueRequest r => [new(RightTo.DeleteQueue, r.Group), new(RightTo.DeleteQueueOfTopic, r.Topic)],
 

@@ -63,7 +63,7 @@ internal sealed record ReceiptOutcome(string Receipt, bool Ok, ReceiptError? Err
 /// <summary>Why a receipt was not settled. The fields are those of a problem.</summary>
 internal sealed record ReceiptError(string Code, string Detail, bool Retriable);
 
-/// <summary>Chooses dead records. The default is all.</summary>
+/// <summary>Chooses dead and expired records. The default is all.</summary>
 internal sealed record QueueRedrive
 {
     /// <summary>The default is all partitions. An offset needs one.</summary>
@@ -78,6 +78,9 @@ internal sealed record QueueRedrive
 
 /// <summary>How many dead records are ready again.</summary>
 internal sealed record RedrivenRecords(long Redriven);
+
+/// <summary>How many dead and expired records the queue has forgotten.</summary>
+internal sealed record DiscardedRecords(long Discarded);
 
 /// <summary>Where a queue starts anew. It needs exactly one of 'to', 'time' and 'offset'.</summary>
 internal sealed record QueueReset

@@ -29,8 +29,10 @@ internal static class QueueEndpoints
             .WithSummary("Deletes a queue. A group's last queue takes the group and its queue settings along.")
             .Produces(StatusCodes.Status204NoContent);
         RouteGroupBuilder actions = api.MapGroup(Queue).Needs(RightTo.UseQueueOfTopic);
-        actions.MapPost("/redrive", RedriveAsync).WithSummary("Makes dead records ready again, for this group only.")
+        actions.MapPost("/redrive", RedriveAsync).WithSummary("Makes dead and expired records ready again, for this group only.")
             .Accepts<QueueRedrive>(isOptional: true, "application/json").Produces<RedrivenRecords>();
+        actions.MapPost("/discard", DiscardAsync).WithSummary("Forgets dead and expired records. Their letters stay.")
+            .Accepts<QueueRedrive>(isOptional: true, "application/json").Produces<DiscardedRecords>();
         actions.MapPost("/reset", ResetAsync).WithSummary("Starts a queue anew, without locks, counts or dead records.")
             .Accepts<QueueReset>("application/json").Produces<QueueDetails>();
         ReceiveEndpoints.Map(actions);
@@ -82,6 +84,14 @@ internal static class QueueEndpoints
         long records = await new CheckedQueues(broker, context.Caller())
             .RedriveAsync(group, broker.RequireTopic(topic), body.Partition, body.FirstOffset, body.LastOffset, context.RequestAborted);
         return Results.Json(new RedrivenRecords(records), ApiJson.Context.RedrivenRecords);
+    }
+
+    private static async Task<IResult> DiscardAsync(string topic, string group, HttpContext context, IBroker broker)
+    {
+        QueueRedrive body = await JsonBody.ReadOptionalAsync(context, ApiJson.Context.QueueRedrive);
+        long records = await new CheckedQueues(broker, context.Caller())
+            .DiscardAsync(group, broker.RequireTopic(topic), body.Partition, body.FirstOffset, body.LastOffset, context.RequestAborted);
+        return Results.Json(new DiscardedRecords(records), ApiJson.Context.DiscardedRecords);
     }
 
     private static async Task<IResult> ResetAsync(string topic, string group, HttpContext context, IBroker broker)

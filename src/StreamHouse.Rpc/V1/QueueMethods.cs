@@ -16,6 +16,8 @@ public static partial class QueueService
 
     internal static Method<RedriveQueueRequest, RedriveQueueResponse> RedriveQueue => __Method_RedriveQueue;
 
+    internal static Method<DiscardDeadRecordsRequest, DiscardDeadRecordsResponse> DiscardDeadRecords => __Method_DiscardDeadRecords;
+
     internal static Method<ResetQueueRequest, QueueDescription> ResetQueue => __Method_ResetQueue;
 
     internal static Method<DeleteQueueRequest, DeleteQueueResponse> DeleteQueue => __Method_DeleteQueue;

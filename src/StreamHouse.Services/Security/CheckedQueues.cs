@@ -10,6 +10,8 @@ namespace StreamHouse.Services.Security;
 /// <summary>The administration of queues with a caller's rights. Changes go to the audit log. See <see cref="IQueues"/>.</summary>
 internal sealed class CheckedQueues(IBroker broker, Caller caller)
 {
+    private delegate Task<long> DeadChange(string group, TopicPartition partition, long first, long last, CancellationToken ct);
+
     /// <summary>Lists the queues that the caller may describe.</summary>
     public async Task<IReadOnlyList<QueueStatus>> ListAsync(string? group, TopicId? topic, CancellationToken ct) =>
     [
@@ -65,25 +67,13 @@ internal sealed class CheckedQueues(IBroker broker, Caller caller)
         await ResetAsync(group, topic, new Dictionary<int, long> { [chosen.Partition] = offset }, mayCreate: false, ct);
     }
 
-    /// <summary>Makes dead records ready again, and returns their number. Null matches all partitions or offsets.</summary>
-    public async Task<long> RedriveAsync(string group, TopicDescription topic, int? partition, long? first, long? last, CancellationToken ct)
-    {
-        IReadOnlyList<QueuePartitionStatus> chosen = await ChooseAsync(group, topic, partition, (first ?? last) is not null, ct);
-        if (first < 0 || last < (first ?? 0))
-        {
-            throw new BrokerException(BrokerErrorCode.InvalidRequest, "The first offset must be 0 or more, and must not be above the last.");
-        }
-        string details = $"{topic.Name}{(partition is null ? "" : $"/{partition}")}{((first ?? last) is null ? "" : $": {first}..{last}")}";
-        return await caller.AuditAsync(caller.Describe(AuditAction.RedriveQueue, group, details), async () =>
-        {
-            long records = 0;
-            foreach (QueuePartitionStatus part in chosen.Where(p => p.Counts.Dead + p.Counts.Rejected > 0))
-            {
-                records += await broker.Queues.RedriveAsync(group, new(topic.Id, part.Partition), first ?? 0, last ?? long.MaxValue, ct);
-            }
-            return records;
-        });
-    }
+    /// <summary>Makes dead and expired records ready again, and returns their number. Null matches all partitions or offsets.</summary>
+    public Task<long> RedriveAsync(string group, TopicDescription topic, int? partition, long? first, long? last, CancellationToken ct) =>
+        ChangeDeadAsync(AuditAction.RedriveQueue, group, topic, new(partition, first, last), broker.Queues.RedriveAsync, ct);
+
+    /// <summary>Forgets dead and expired records, and returns their number. Null matches all partitions or offsets.</summary>
+    public Task<long> DiscardAsync(string group, TopicDescription topic, int? partition, long? first, long? last, CancellationToken ct) =>
+        ChangeDeadAsync(AuditAction.DiscardDeadRecords, group, topic, new(partition, first, last), broker.Queues.DiscardAsync, ct);
 
     /// <summary>Deletes a queue. A group's last queue takes the group and its queue settings along.</summary>
     public async Task RemoveAsync(string group, TopicDescription topic, CancellationToken ct)
@@ -91,6 +81,27 @@ internal sealed class CheckedQueues(IBroker broker, Caller caller)
         await RequireAsync(RightTo.DeleteQueue, group, RightTo.DeleteQueueOfTopic, topic, ct);
         await caller.AuditAsync(
             caller.Describe(AuditAction.DeleteQueue, group, topic.Name), () => broker.Queues.RemoveAsync(group, topic.Id, CancellationToken.None));
+    }
+
+    private async Task<long> ChangeDeadAsync(
+        AuditAction action, string group, TopicDescription topic, DeadChoice choice, DeadChange change, CancellationToken ct)
+    {
+        (int? partition, long? first, long? last) = choice;
+        IReadOnlyList<QueuePartitionStatus> chosen = await ChooseAsync(group, topic, partition, (first ?? last) is not null, ct);
+        if (first < 0 || last < (first ?? 0))
+        {
+            throw new BrokerException(BrokerErrorCode.InvalidRequest, "The first offset must be 0 or more, and must not be above the last.");
+        }
+        string details = $"{topic.Name}{(partition is null ? "" : $"/{partition}")}{((first ?? last) is null ? "" : $": {first}..{last}")}";
+        return await caller.AuditAsync(caller.Describe(action, group, details), async () =>
+        {
+            long records = 0;
+            foreach (QueuePartitionStatus part in chosen.Where(p => p.Counts.Dead + p.Counts.Rejected + p.Counts.Expired > 0))
+            {
+                records += await change(group, new(topic.Id, part.Partition), first ?? 0, last ?? long.MaxValue, ct);
+            }
+            return records;
+        });
     }
 
     private async Task<QueueStatus> RequireAsync(Right onGroup, string group, Right onTopic, TopicDescription topic, CancellationToken ct)
@@ -114,4 +125,6 @@ internal sealed class CheckedQueues(IBroker broker, Caller caller)
             _ => throw new BrokerException(BrokerErrorCode.UnknownPartition, $"Topic '{topic.Name}' has the partitions 0 to {all.Count - 1}."),
         };
     }
+
+    private readonly record struct DeadChoice(int? Partition, long? First, long? Last);
 }

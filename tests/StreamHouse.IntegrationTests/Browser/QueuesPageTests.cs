@@ -5,7 +5,7 @@ namespace StreamHouse.IntegrationTests.Browser;
 public sealed class QueuesPageTests(ConsoleFixture fixture) : BrowserTest(fixture)
 {
     [Fact]
-    public async Task Queue_shows_its_counts_and_warnings_and_is_redriven()
+    public async Task Queue_shows_its_counts_and_warnings_and_is_redriven_or_discarded()
     {
         const string Group = "<b>mailer</b>";
         await Client.Admin.CreateTopicAsync(new NewTopic("mails") { Partitions = 1 });
@@ -26,6 +26,11 @@ public sealed class QueuesPageTests(ConsoleFixture fixture) : BrowserTest(fixtur
         await tab.ConfirmAsync("Redrive");
 
         await Expect(tab.Row(Group).Locator("td.num")).ToHaveTextAsync(["5", "2", "0", "0", "0", "0", ""]);
+        await Client.Queues.RejectAsync("mails", Group, [held[1].Receipt]);
+        await tab.Button($"Discard {Group} of mails").ClickAsync();
+        await tab.ConfirmAsync("Discard");
+
+        await Expect(tab.Row(Group).Locator("td.num")).ToHaveTextAsync(["5", "1", "0", "0", "0", "0", ""]);
         await Client.Queues.DeleteAsync("mails", Group);
         await Client.Queues.DeleteAsync("mails", "archiver");
     }

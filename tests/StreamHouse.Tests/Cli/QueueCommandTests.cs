@@ -20,9 +20,14 @@ public sealed class QueueCommandTests : SchemaCommandRig
         $"{held["offset"]} {held["value"]} {held["deliveries"]}".ShouldBe("3 d 1");
         (await RunAsync("queue receive orders q")).Error.ShouldContain("No record is ready");
 
-        (await RunAsync("queue list")).Lines[1].ShouldMatch("^orders +q +0 +1 +1 +0 +1 +0 +2$");
         (await RunAsync("queue redrive orders q --first-offset 2")).Output.ShouldContain("0 dead records");
+        await Eventually.TrueAsync(async () => (int)(await RunAsync("queue describe orders q -o json")).Json["rejected"]! == 0);
+        (await RunAsync("queue list")).Lines[1].ShouldMatch("^orders +q +0 +1 +1 +0 +1 +0 +2$");
         ((int)(await RunAsync("queue redrive orders q -o json")).Json["redriven"]!).ShouldBe(1);
+        await RunAsync("queue receive orders q --then reject");
+        await Eventually.TrueAsync(async () => (int)(await RunAsync("queue describe orders q -o json")).Json["dead"]! == 1);
+        (await RunAsync("queue discard orders q --yes")).Output.ShouldContain("Discarded 1 record");
+        ((int)(await RunAsync("queue redrive orders q -o json")).Json["redriven"]!).ShouldBe(0);
         (await RunAsync($"{CompletionCommand.Request} -- queue describe orders ")).Lines.Single().Trim().ShouldBe("q");
     }
 

@@ -28,6 +28,7 @@ public sealed class QueueEndpointTests : HandlerRig
         await Eventually.TrueAsync(async () => (await Client.Queues.DescribeAsync("orders", "q", Ct)).Counts.Rejected == 0);
         JsonNode queue = (await CallAsync("GET /v1/queues"))["queues"]![0]!;
         "ready held waiting rejected dead expired lag".Split(' ').Select(name => (int)queue[name]!).ShouldBe([1, 1, 1, 0, 1, 0, 3]);
+        ((int)(await CallAsync("""POST q/discard {"partition":1,"lastOffset":1}"""))["discarded"]!).ShouldBe(0);
         ((int)(await CallAsync("POST q/redrive"))["redriven"]!).ShouldBe(1);
         ((int)(await CallAsync("""POST q/reset {"partition":1,"offset":3}"""))["ready"]!).ShouldBe(2);
         (await SettleAsync("q/ack", [receipts[3]])).ShouldBe("InvalidRecordState");
@@ -126,7 +127,7 @@ public sealed class QueueEndpointTests : HandlerRig
     }
 
     [Fact]
-    public async Task Compressed_records_beyond_a_response_return_at_once()
+    public async Task Compressed_records_beyond_a_response_return_at_once_and_use_up_no_delivery()
     {
         await using Producer packing = Client.CreateProducer(new ProducerOptions { Compression = CompressionCodec.Zstd });
         for (int i = 0; i < 20; i++)
@@ -137,9 +138,15 @@ public sealed class QueueEndpointTests : HandlerRig
 
         IReadOnlyList<ReceivedRecord> first = await Client.Queues.ReceiveAsync("orders", "q", 20, lockDuration: TimeSpan.FromHours(1), ct: Ct);
 
-        first.Count.ShouldBeInRange(1, 17);
+        first.Count.ShouldBeInRange(1, 4, "Most gRPC clients refuse more than 4 MiB.");
         first.ShouldAllBe(r => r.Record.Key == null && r.Record.Headers[0].Value == null);
         (await Client.Queues.DescribeAsync("orders", "q", Ct)).Counts.ShouldBe(new(20 - first.Count, first.Count, 0, 0, 0, 0));
+        List<int> deliveries = [];
+        while ((await CallAsync("POST q/receive?max=20&lock=1h"))["records"]!.AsArray() is [_, ..] records)
+        {
+            deliveries.AddRange(records.Select(r => (int)r!["deliveries"]!));
+        }
+        deliveries.ShouldBe(Enumerable.Repeat(1, 20 - first.Count));
     }
 
     private async Task<string> ReceiveAsync(string group) =>

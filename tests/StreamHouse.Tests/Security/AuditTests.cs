@@ -184,7 +184,7 @@ public sealed class AuditTests
             """POST /v1/topics/t/records/replay {"target":"u","positions":[{"partition":1,"offset":0}]}""",
             """PUT /v1/topics/t/records/masks {"paths":["$.a"]}""", """PUT /v1/topics/t/records/schema {"type":"avro","text":"\"int\""}""",
             "PUT /v1/topics/u/queues/q", "POST /v1/topics/u/queues/q/redrive", """POST /v1/topics/u/queues/q/reset {"to":"latest"}""",
-            "DELETE /v1/topics/u/queues/q",
+            "POST /v1/topics/u/queues/q/discard", "DELETE /v1/topics/u/queues/q",
             "DELETE /v1/groups/g/offsets", "DELETE /v1/groups/g", "DELETE /v1/topics/t/partitions/0/records?before=-1",
             "DELETE /v1/cluster/assignments/t/0/pin", "PUT /v1/cluster/agents/a/drain", """POST /v1/cluster/rebalance {"dryRun":false}""",
             "DELETE /v1/cluster/replicas/t/0/move", """PUT /v1/cluster/replicas/t {"replicationFactor":3}""", "POST /v1/cluster/elections {}",

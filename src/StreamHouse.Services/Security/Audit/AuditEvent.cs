@@ -66,6 +66,7 @@ internal enum AuditAction
     ResetQueue,
     RedriveQueue,
     DeleteQueue,
+    DiscardDeadRecords,
 }
 
 /// <summary>How an action ended.</summary>

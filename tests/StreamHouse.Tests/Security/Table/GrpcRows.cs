@@ -170,6 +170,7 @@ internal static class GrpcRows
         Row("Queue/Receive", new ReceiveRequest { Topic = Topic, Group = Group }, OnGroup(Read), OnTopic(Read)),
         Row("Queue/Settle", new SettleRequest { Topic = Topic, Group = Group }, OnGroup(Read), OnTopic(Read)),
         Row("Queue/RedriveQueue", new RedriveQueueRequest { Topic = Topic, Group = Group }, OnGroup(Read), OnTopic(Read)),
+        Row("Queue/DiscardDeadRecords", new DiscardDeadRecordsRequest { Topic = Topic, Group = Group }, OnGroup(Read), OnTopic(Read)),
         Row("Queue/ResetQueue", new ResetQueueRequest { Topic = Topic, Group = Group }, OnGroup(Read), OnTopic(Read)),
         Row("Queue/DeleteQueue", new DeleteQueueRequest { Topic = Topic, Group = Group }, OnGroup(Delete), OnTopic(Read)),
         Row("Queue/ListQueues", new ListQueuesRequest { Topic = Topic }, OnTopic(Describe)),

@@ -129,6 +129,7 @@ internal static class HttpRows
         Row("DELETE /v1/topics/{topic}/queues/{group}", OnGroup(Delete), OnTopic(Read)),
         Row("POST /v1/topics/{topic}/queues/{group}/receive", OnGroup(Read), OnTopic(Read)),
         Row("POST /v1/topics/{topic}/queues/{group}/redrive", OnGroup(Read), OnTopic(Read)),
+        Row("POST /v1/topics/{topic}/queues/{group}/discard", OnGroup(Read), OnTopic(Read)),
         Row("""POST /v1/topics/{topic}/queues/{group}/reset {"to":"latest"}""", OnGroup(Read), OnTopic(Read)),
         Row("""POST /v1/topics/{topic}/queues/{group}/ack {"receipts":[]}""", OnGroup(Read), OnTopic(Read)),
         Row("""POST /v1/topics/{topic}/queues/{group}/release {"receipts":[]}""", OnGroup(Read), OnTopic(Read)),
