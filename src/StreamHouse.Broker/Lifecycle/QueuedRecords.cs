@@ -40,5 +40,5 @@ internal sealed class QueuedRecords(ILookup<TopicId, QueuedRecords.Queue> queues
     }
 }
 
-/// <summary>Lets a queue's records below an offset expire. Returns the offset, at most that one, from which their letters still need the log.</summary>
+/// <summary>Lets a queue's records below an offset expire. Returns the first offset that their letters need, at most that one.</summary>
 internal delegate Task<long> QueuedExpiry(string group, TopicPartition partition, long end);

@@ -22,7 +22,7 @@ internal static class QueueBreaks
         new(AcceptBeforeCommit, "QueueLeader", "«»committer.Start();", "Array.Clear(commits, 0, settled.Length);"),
         new(TakeBeforeCommit, "QueueLeader", "«»committer.Start();", "Array.Clear(commits, settled.Length, call.Partitions.Count);"),
         new(ForgetHolders, "PageFormat", "now.Monotonic + «leftMs»", "0"),
-        new(RestartLocks, "PageFormat", "now.Monotonic + «leftMs»", "range.LockMs"),
+        new(RestartLocks, "PageFormat", "Math.Max(GraceMs, number - now.Wall)", "range.LockMs"),
         new(ScheduleBlocksKey, "QueueState", "range is { HasKey: true, IsScheduled: false }", "range.HasKey"),
         new(ForgetDeadRecords, "QueueState", "«»ExpireReady(logStart, getsLetters);", "Dead.Discard(0, logStart);"),
         new(ExpireBeforeLetter, "QueueExpiry", "!queue.WritesExpired", "true"),
@@ -61,7 +61,7 @@ internal static class QueueBreaks
         new(TakeWhileWaiting, "LongPoll", "await routes.AskAsync(leader, call, ct);",
             "await routes.AskAsync(leader, call, default); "
             + "if (first.Task.IsCompleted) { await routes.AskAsync(leader, call with { Wait = null, Take = request.Terms }, default); }"),
-        new(DeliverAborted, "QueueReader", "fetch.Aborted", "fetch.Aborted.Take(0).ToList()"),
+        new(DeliverAborted, "FetchedBatches", "fetch.Aborted", "fetch.Aborted.Take(0).ToList()"),
         new(TakeChildEarly, "QueuePartition", "«WaitsForAncestors» &&", "false"),
         new(ExpireScheduled, "QueuedRecords", "Math.Max(extra, delayMs)", "0"),
         new(QueuesAfterFlush, "TableExport", "Array.ForEach(«Progress»,", "Progress[..1]"),

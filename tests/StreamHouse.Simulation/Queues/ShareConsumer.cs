@@ -9,7 +9,7 @@ using StreamHouse.Simulation.World.Nodes;
 
 namespace StreamHouse.Simulation.Queues;
 
-/// <summary>A share consumer like Java's. It fetches from all its leaders at once, and handles one record at a time while the other locks run.</summary>
+/// <summary>A share consumer like Java's. It fetches from all its leaders at once, and handles one record while the other locks run.</summary>
 /// <param name="queue">The queue.</param>
 /// <param name="id">Its member id.</param>
 /// <param name="recordsMax">The limit of each fetch.</param>
@@ -68,7 +68,8 @@ internal sealed class ShareConsumer(QueueRun queue, string id, int recordsMax)
     // A server refuses the partitions that it does not lead.
     private async Task FetchAsync()
     {
-        TakeRequest request = new(QueueRun.Group, _assigned, new(_holder, recordsMax, 1 << 20) { Lock = Lock }, TimeSpan.Zero) { FindsLeaders = true };
+        TakeTerms terms = new(_holder, recordsMax, 1 << 20) { Lock = Lock };
+        TakeRequest request = new(QueueRun.Group, _assigned, terms, TimeSpan.Zero) { FindsLeaders = true };
         foreach (SimNode server in queue.World.Servers.Where(_ => _assigned.Count > 0).OrderBy(_ => queue.Run.Random.Next(100)))
         {
             SimConnection connection = new(queue.World.Network, queue.Kernel.World, server);

@@ -10,7 +10,7 @@ internal sealed class QueueExpiry(LedQueues queues, QueueReader reader)
 {
     private const int ReadBytes = 1 << 20;
 
-    /// <summary>Lets a queue's records below an offset expire. Returns the offset, at most that one, from which the queue still needs the log.</summary>
+    /// <summary>Lets a queue's records below an offset expire. Returns the first offset that it still needs, at most that one.</summary>
     public async Task<long> ExpireAsync(string group, TopicPartition partition, long end)
     {
         OpenedQueue opened = await queues.OpenAsync(group, partition);

@@ -144,7 +144,7 @@ internal sealed class QueueLeader(
             {
                 throw new BrokerException(
                     BrokerErrorCode.UpgradeNeeded,
-                    $"Server '{older}' has a version that cannot redrive records from their letters. Upgrade it, or redrive from offset {lostEnd} on.");
+                    $"Server '{older}' is too old to redrive records from their letters. Upgrade it, or redrive from offset {lostEnd} on.");
             }
             records += await ChangeAsync(queue, dead => letters.Where(l => l.Value is not null).Sum(l => dead.Redrive(l.Key, l.Key + 1)));
             first = letters.Keys.Max() + 1;
