@@ -120,7 +120,7 @@ internal sealed class KafkaLink : IRemoteLog, IDisposable
     public async Task<IReadOnlyList<RemoteCommit>?> ReadQueueStartsAsync(string group, CancellationToken ct) =>
         await AskCoordinatorAsync(group, c => c.ReadQueueStartsAsync(group, ct), ct);
 
-    public Task<IReadOnlyDictionary<string, string>> ReadGroupSettingsAsync(string group, CancellationToken ct) =>
+    public Task<IReadOnlyDictionary<string, string>?> ReadGroupSettingsAsync(string group, CancellationToken ct) =>
         AskAnyAsync(c => c.ReadGroupSettingsAsync(group, ct), ct);
 
     public Task CommitAsync(string group, IReadOnlyList<RemoteCommit> commits, CancellationToken ct) => commits.Count == 0

@@ -103,7 +103,7 @@ internal static class GroupQuestions
     }
 
     /// <summary>See <see cref="IRemoteLog.ReadGroupSettingsAsync"/>.</summary>
-    public static async Task<IReadOnlyDictionary<string, string>> ReadGroupSettingsAsync(
+    public static async Task<IReadOnlyDictionary<string, string>?> ReadGroupSettingsAsync(
         this SourceConnection connection, string group, CancellationToken ct)
     {
         const sbyte GroupResource = 32, SetForGroup = 8;
@@ -113,8 +113,8 @@ internal static class GroupQuestions
         {
             throw connection.Channel.Nonsense("It describes another group.");
         }
-        return result.ErrorCode != KafkaErrorCode.None
-            ? throw connection.Refusal(result.ErrorCode, result.ErrorMessage)
+        return result.ErrorCode == KafkaErrorCode.GroupAuthorizationFailed ? null
+            : result.ErrorCode != KafkaErrorCode.None ? throw connection.Refusal(result.ErrorCode, result.ErrorMessage)
             : result.Configs.Where(static s => s is { ConfigSource: SetForGroup, Value: not null }).DistinctBy(static s => s.Name)
                 .ToDictionary(static s => s.Name, static s => s.Value!);
     }

@@ -69,8 +69,8 @@ internal sealed class SimRemoteLog(SimNetwork network, SimProcess process, SimRe
             ],
             ct);
 
-    public Task<IReadOnlyDictionary<string, string>> ReadGroupSettingsAsync(string group, CancellationToken ct) =>
-        Any().CallAsync<IReadOnlyDictionary<string, string>>(
+    public Task<IReadOnlyDictionary<string, string>?> ReadGroupSettingsAsync(string group, CancellationToken ct) =>
+        Any().CallAsync<IReadOnlyDictionary<string, string>?>(
             async b =>
             {
                 await b.Cluster.ReadAsync(isFresh: true);

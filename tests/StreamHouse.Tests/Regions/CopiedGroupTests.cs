@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Mirroring.Links;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Mirrors;
@@ -75,6 +76,32 @@ public sealed class CopiedGroupTests : MirrorRig
 
         Task UntilStartsAsync(params long[] starts) => Eventually.TrueAsync(
             async () => (await Rig.Store.ListQueuesAsync(null, null, Ct)).Select(row => row.StartOffset).SequenceEqual(starts));
+    }
+
+    [Fact]
+    public async Task Queue_is_not_copied_without_its_settings_if_the_source_fails_between_the_two()
+    {
+        (Source.ShareGroups, Source.Commits[("g", "t")], Source.ReadGroupSettings) = (["g"], 4, () => throw new LinkException("It is away."));
+        await CreateAsync();
+        await UntilProblemAsync("It is away.");
+        (await Rig.Store.ListQueuesAsync(null, null, Ct)).ShouldBeEmpty();
+
+        Source.ReadGroupSettings = () => new() { [QueueRules.OrderName] = "key" };
+
+        await Eventually.TrueAsync(async () => (await Rig.Store.ListQueuesAsync(null, null, Ct)).Count > 0);
+        Rig.Broker.Cluster.Settings.Groups.OfQueues("g")[QueueRules.OrderName].ShouldBe("key");
+    }
+
+    [Fact]
+    public async Task Queue_whose_settings_the_source_refuses_follows_with_the_servers_defaults_and_says_so()
+    {
+        (Source.ShareGroups, Source.Commits[("g", "t")], Source.ReadGroupSettings) = (["g"], 4, () => null);
+
+        await CreateAsync();
+
+        await UntilProblemAsync("describe-configs");
+        await Eventually.TrueAsync(async () => (await Rig.Store.ListQueuesAsync(null, null, Ct)).Count > 0);
+        Rig.Broker.Cluster.Settings.Groups.OfQueues("g")[QueueRules.IsolationName].ShouldBe("read_committed");
     }
 
     [Fact]

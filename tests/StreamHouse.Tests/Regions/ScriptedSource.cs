@@ -26,6 +26,9 @@ internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
 
     public IReadOnlyList<string> Groups { get; set; } = [];
 
+    /// <summary>Returns the settings of each group, or null for a refusal.</summary>
+    public Func<Dictionary<string, string>?> ReadGroupSettings { get; set; } = () => [];
+
     /// <summary>Returns a group's offset.</summary>
     public Func<string, Task<long>> ReadCommit { get; set; } = _ => throw new LinkException("It has no groups.");
 
@@ -98,6 +101,9 @@ internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
 
     public async Task<IReadOnlyList<RemoteCommit>?> ReadQueueStartsAsync(string group, CancellationToken ct) =>
         await ReadCommitsAsync(group, null, ct) is [_, ..] starts ? starts : null;
+
+    public Task<IReadOnlyDictionary<string, string>?> ReadGroupSettingsAsync(string group, CancellationToken ct) =>
+        Task.FromResult<IReadOnlyDictionary<string, string>?>(ReadGroupSettings());
 
     public Task CommitAsync(string group, IReadOnlyList<RemoteCommit> commits, CancellationToken ct) => throw new LinkException("It has no groups.");
 

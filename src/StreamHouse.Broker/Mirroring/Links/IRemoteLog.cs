@@ -42,9 +42,9 @@ public interface IRemoteLog
     Task<IReadOnlyList<RemoteCommit>?> ReadQueueStartsAsync(string group, CancellationToken ct) =>
         Task.FromResult<IReadOnlyList<RemoteCommit>?>(null);
 
-    /// <summary>Reads the settings that a group has set, with the mark of its defaults if the source has marks.</summary>
-    Task<IReadOnlyDictionary<string, string>> ReadGroupSettingsAsync(string group, CancellationToken ct) =>
-        Task.FromResult<IReadOnlyDictionary<string, string>>(new Dictionary<string, string>());
+    /// <summary>Reads the settings that a group has set, with the mark of its defaults if the source has marks. Null if it refuses.</summary>
+    Task<IReadOnlyDictionary<string, string>?> ReadGroupSettingsAsync(string group, CancellationToken ct) =>
+        Task.FromResult<IReadOnlyDictionary<string, string>?>(new Dictionary<string, string>());
 
     /// <summary>Commits offsets for a group without members. It fails if one is refused.</summary>
     Task CommitAsync(string group, IReadOnlyList<RemoteCommit> commits, CancellationToken ct);

@@ -19,6 +19,9 @@ internal sealed class OffsetRounds(LinkServices services, GroupCopier groups)
     private volatile Dictionary<TopicId, long> _copiedAt = [];
     private volatile TopicId[] _slow = [];
     private Dictionary<TopicId, string> _unread = [];
+
+    // Only the storing of a round shows whether the settings of its queues follow. By the next look at the status, a newer round has begun.
+    private Dictionary<TopicId, string> _unreadOfStored = [];
     private string? _problem;
 
     /// <summary>For each running mirror with groups, when its stored offsets were read, as a timestamp. Any thread may read it.</summary>
@@ -78,7 +81,8 @@ internal sealed class OffsetRounds(LinkServices services, GroupCopier groups)
     public string? FindProblem(TopicId mirror)
     {
         OffsetSnapshot? own = _pending.FindLast(round => round.Laggards.Contains(mirror))?.Snapshot;
-        return _unread.GetValueOrDefault(mirror) ?? _problem ?? own?.Unread.GetValueOrDefault(mirror) ?? own?.Problem ?? ExplainWait(mirror);
+        return _unread.GetValueOrDefault(mirror) ?? _problem ?? own?.Unread.GetValueOrDefault(mirror) ?? own?.Problem ?? ExplainWait(mirror)
+            ?? _unreadOfStored.GetValueOrDefault(mirror);
     }
 
     private bool IsOverdue(Round round) => round.Laggards.Count > 0 && services.Clock.GetElapsedTime(round.WaitsSince) >= GroupCopier.Patience;
@@ -105,6 +109,7 @@ internal sealed class OffsetRounds(LinkServices services, GroupCopier groups)
         // A warning is stored before the offsets that it is about, and removed after those that end it.
         await WarnAsync(snapshot, hasLines: true, ct);
         await QueueSettingsCopier.StoreAsync(services, snapshot, ct);
+        _unreadOfStored = snapshot.Unread;
         await (snapshot.Offsets.Count > 0 ? services.Metadata.CopyOffsetsAsync(snapshot.Offsets, ct) : Task.CompletedTask);
         await (snapshot.HasQueues ? services.FollowQueuesAsync() : Task.CompletedTask);
         await WarnAsync(snapshot, hasLines: false, ct);

@@ -23,6 +23,7 @@ internal static class QueueSettingsCopier
     private const int GroupsAtOnce = 16;
 
     /// <summary>Reads the settings of the queues among some offsets.</summary>
+    /// <exception cref="LinkException">The source is away. The offsets must wait too, or a forced promotion would lose the settings.</exception>
     public static async Task<List<SourceQueueSettings>> ReadAsync(IRemoteLog remote, List<CopiedOffset> offsets, CancellationToken ct)
     {
         List<SourceQueueSettings> all = [];
@@ -58,19 +59,15 @@ internal static class QueueSettingsCopier
     private static async Task<SourceQueueSettings> ReadAsync(IRemoteLog remote, string storedId, CancellationToken ct)
     {
         string group = GroupName.WithoutPrefix(storedId);
-        try
+        if (await remote.ReadGroupSettingsAsync(group, ct) is not { } set)
         {
-            IReadOnlyDictionary<string, string> set = await remote.ReadGroupSettingsAsync(group, ct);
-            SourceQueueSettings settings = Check(storedId, set);
+            return new SourceQueueSettings(storedId, null, "The link's user needs describe-configs on the group.");
+        }
+        SourceQueueSettings settings = Check(storedId, set);
 
-            // A group that was deleted after its offsets were read looks like one with Kafka's defaults.
-            bool isBare = !QueueDefaults.ApplyTo(set) && !set.Keys.Any(GroupSetting.OfQueues.ContainsKey);
-            return isBare && await remote.ReadQueueStartsAsync(group, ct) is null or [] ? settings with { Rows = null } : settings;
-        }
-        catch (LinkException e)
-        {
-            return new SourceQueueSettings(storedId, null, $"The link's user needs describe-configs on the group. {e.Message}");
-        }
+        // A group that was deleted after its offsets were read looks like one with Kafka's defaults.
+        bool isBare = !QueueDefaults.ApplyTo(set) && !set.Keys.Any(GroupSetting.OfQueues.ContainsKey);
+        return isBare && await remote.ReadQueueStartsAsync(group, ct) is null or [] ? settings with { Rows = null } : settings;
     }
 
     private static SourceQueueSettings Check(string storedId, IReadOnlyDictionary<string, string> set)
