@@ -52,7 +52,7 @@ public sealed partial record GroupSetting(string Name, TopicSettingKind Type, st
             .Ours("The wait doubles up to this time."),
         Text(QueueRules.OrderName, "none", "key or none", v => v is "key" or "none")
             .Ours("With key, a key has one record out at a time, oldest first."),
-        Number(QueueRules.DelayMaxName, 0, 0, 366 * TimeSpan.MillisecondsPerDay)
+        Number(QueueRules.DelayMaxName, 30 * TimeSpan.MillisecondsPerDay, 0, 366 * TimeSpan.MillisecondsPerDay)
             .Ours("The longest wait for the header streamhouse.deliver-at. With 0, the header is ignored."),
     }.ToDictionary(setting => setting.Name);
 

@@ -3,7 +3,7 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Contracts.Groups;
 
 /// <summary>
-/// The server's defaults of queues, where they differ from Kafka's. Their values are not stored. A group only has a mark that says whose defaults it
+/// The server's defaults of queues, where Kafka or release 0.6.0 has others. They are not stored. A group only has a mark that says whose defaults it
 /// has. Without one it has Kafka's, unless it has set both its start and its isolation, as release 0.6.0 did for the groups of its own APIs.
 /// </summary>
 public static class QueueDefaults
@@ -28,7 +28,7 @@ public static class QueueDefaults
         [QueueRules.StartName] = "earliest",
         [QueueRules.IsolationName] = "read_committed",
         [QueueRules.BackoffName] = "1000",
-        [QueueRules.DelayMaxName] = "2592000000",
+        [QueueRules.DelayMaxName] = GroupSetting.OfQueues[QueueRules.DelayMaxName].Default,
         [QueueRules.DeadLettersName] = DeadLettersOf(group),
         [QueueRules.CopiesRecordsName] = "true",
     };

@@ -25,6 +25,7 @@ internal sealed class QueueRun
     public const string TopicName = "jobs";
 
     private TopicId? _letters;
+    private bool _hasDelay;
 
     public QueueRun(SimRun run)
     {
@@ -71,12 +72,17 @@ internal sealed class QueueRun
 
     public async Task CreateAsync(string start = "earliest")
     {
-        await SetAsync((QueueRules.StartName, start));
+        // Schedules delay the retention, and with key order they forbid splits. So only the runs that ask for them have them.
+        await SetAsync(_hasDelay ? [(QueueRules.StartName, start)] : [(QueueRules.StartName, start), (QueueRules.DelayMaxName, 0)]);
         await AskAsync(b => b.Queues.CreateAsync(Group, Topic.Id, default));
     }
 
-    public Task SetAsync(params (string Name, IConvertible Value)[] settings) => DoAsync(b => b.Cluster.ChangeGroupSettingsAsync(
-        Group, settings.ToDictionary(s => s.Name, string? (s) => s.Value.ToString(CultureInfo.InvariantCulture)), default));
+    public Task SetAsync(params (string Name, IConvertible Value)[] settings)
+    {
+        _hasDelay |= settings.Any(s => s.Name == QueueRules.DelayMaxName);
+        return DoAsync(b => b.Cluster.ChangeGroupSettingsAsync(
+            Group, settings.ToDictionary(s => s.Name, string? (s) => s.Value.ToString(CultureInfo.InvariantCulture)), default));
+    }
 
     public Task RedriveAsync(int partition, long first, long last)
     {

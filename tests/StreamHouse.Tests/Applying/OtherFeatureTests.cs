@@ -99,6 +99,29 @@ public sealed class OtherFeatureTests : ApplyRig
         (await ApplyAsync("queues: [{topic: orders, group: g, settings: {errors.deadletterqueue.topic.name: orders}}]", exits: ExitCode.Usage))
         .Error.ShouldContain("its own dead letters");
 
+    [Fact]
+    public async Task Group_can_have_a_queue_on_the_letters_of_its_other_queues()
+    {
+        const string File = """
+            topics: [{name: g.dead-letters, settings: {errors.deadletterqueue.group.enable: true}}]
+            queues:
+              - {topic: orders, group: g, settings: {errors.deadletterqueue.topic.name: g.dead-letters}}
+              - {topic: g.dead-letters, group: g}
+            """;
+
+        (await ApplyAsync(File)).Error.ShouldNotContain("letters");
+    }
+
+    [Fact]
+    public async Task Delay_below_the_default_is_a_loss_if_records_are_unfinished()
+    {
+        await ApplyAsync("queues: [{topic: orders, group: g}]");
+        await RunAsync("produce orders later");
+
+        (await ApplyAsync("queues: [{topic: orders, group: g, settings: {streamhouse.delay.max.ms: 1h}}]", exits: ExitCode.Failure))
+            .Error.ShouldContain("It has 1 record unfinished");
+    }
+
     [Theory]
     [InlineData("orders")]
     [InlineData("other")]

@@ -57,6 +57,28 @@ public sealed class QueueDefaultTests
     });
 
     [Fact]
+    public void Queue_of_a_kafka_client_runs_no_record_before_its_time() => Run(async q =>
+    {
+        await q.Queues.CreateAsync("g", q.Topic.Id, Ct);
+        await q.SendAsync($"later@{q.NowMs + 20_000} now");
+
+        await q.SettleAsync(Accept, await q.ExpectAsync("now"));
+
+        await q.ExpectAsync("later", waitMs: 25_000);
+    });
+
+    [Fact]
+    public void Record_with_a_time_in_seconds_is_dead_and_does_not_run_at_once() => Run(async q =>
+    {
+        await CreateAsync(q);
+        await q.SendAsync($"seconds@{(q.NowMs / 1000) + 3600} zero@0 yesterday@{q.NowMs - 86_400_000}");
+
+        await q.ExpectAsync("zero yesterday");
+
+        await q.UntilAsync(new() { Held = 2, Dead = 1 });
+    });
+
+    [Fact]
     public void Group_from_the_apis_of_0_6_keeps_its_choices_and_gets_the_other_defaults() => Run(async q =>
     {
         Dictionary<string, string?> old = new()
@@ -112,7 +134,7 @@ public sealed class QueueDefaultTests
         await q.Engine.Broker.TopicAdmin.DeleteAsync(q.Topic.Id, Ct);
 
         (await q.Engine.Store.ListGroupsAsync(Ct)).ShouldBeEmpty();
-        (await ReadSettingsAsync(q)).Of("g").Values.ShouldBe(["earliest"]);
+        (await ReadSettingsAsync(q)).Of("g")[QueueRules.StartName].ShouldBe("earliest");
     });
 
     [Theory]

@@ -38,7 +38,10 @@ internal sealed class QueueRig(EngineRig engine)
         QueueRig rig = new(engine);
         await engine.CreateTopicAsync();
         await engine.CreateTopicAsync("dead", config: (QueueRules.TakesDeadLettersName, "true"));
-        await rig.SetAsync($"share.auto.offset.reset=earliest {settings}");
+
+        // Schedules delay the retention, and with key order they forbid splits. So only the tests that ask for them have them.
+        string schedules = settings.Contains(QueueRules.DelayMaxName, StringComparison.Ordinal) ? "" : $"{QueueRules.DelayMaxName}=0";
+        await rig.SetAsync($"share.auto.offset.reset=earliest {schedules} {settings}");
         (await rig.Queues.CreateAsync("g", rig.Topic.Id, Ct)).ShouldBeTrue();
         return rig;
     }

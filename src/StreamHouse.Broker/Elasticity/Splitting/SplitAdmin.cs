@@ -71,7 +71,8 @@ internal sealed class SplitAdmin(
     private async Task<string?> FindScheduledQueueAsync(TopicId topic, CancellationToken ct) =>
         (await queues.ListAsync(ct))
         .Any(row => row.Partition == new TopicPartition(topic, 0) && queues.RulesOf(row) is { IsOrdered: true, DelayMaxMs: > 0 })
-            ? "One of its queues has both key order and schedules. A scheduled record would hold up all of a new partition."
+            ? "One of its queues has both key order and schedules. A scheduled record would hold up all of a new partition. "
+                + $"If it needs no schedules, set {QueueRules.DelayMaxName} to 0."
             : null;
 
     private static void Refuse(TopicDescription topic, string? obstacle)

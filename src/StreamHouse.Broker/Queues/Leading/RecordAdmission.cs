@@ -63,11 +63,14 @@ internal static class RecordAdmission
             if (header.Key.SequenceEqual("streamhouse.deliver-at"u8))
             {
                 bool isNumber = long.TryParse(header.Value.Span, NumberStyles.None, CultureInfo.InvariantCulture, out long due);
-                found = !isNumber ? (0, RejectCause.UnreadableTime)
+                found = !isNumber || IsInSeconds(due, record.Timestamp) ? (0, RejectCause.UnreadableTime)
                     : due - delayMaxMs > record.Timestamp ? (0, RejectCause.DistantTime)
                     : (due, null);
             }
         }
         return found;
     }
+
+    // Read as milliseconds, such a time lies in 1970, and the record would run at once. Smaller numbers, such as 0, mean just that.
+    private static bool IsInSeconds(long due, long timestamp) => due >= 1_000_000_000 && due < timestamp / 100;
 }

@@ -117,7 +117,7 @@ internal sealed class QueueSection() : ListSection<WantedQueue>("queues", "topic
         bool exists = topic is not null && (await Queues(plan).ListAsync(wanted.Group, topic.Id, plan.Cancellation)).Count > 0;
         IReadOnlyDictionary<string, string> present = SettingsOf(plan, wanted.Group);
         SortedDictionary<string, string?> changes = Shown.Difference(present, wanted.Settings);
-        CheckDeadLetters(plan, place, wanted.Topic, changes.GetValueOrDefault(QueueRules.DeadLettersName));
+        CheckDeadLetters(plan, place, wanted, changes.GetValueOrDefault(QueueRules.DeadLettersName));
         if (changes.Count > 0)
         {
             plan.Caller.Demand(RightTo.AlterGroupSettings, wanted.Group);
@@ -141,9 +141,14 @@ internal sealed class QueueSection() : ListSection<WantedQueue>("queues", "topic
         });
     }
 
-    private static void CheckDeadLetters(Plan plan, Place place, string source, string? name)
+    private static void CheckDeadLetters(Plan plan, Place place, WantedQueue wanted, string? name)
     {
-        if (name == source)
+        if (name == QueueDefaults.DeadLettersOf(wanted.Group) && (name == wanted.Topic || plan.Broker.Topics.Find(name) is null))
+        {
+            // The server creates a group's own topic of letters, and the group may work on it too.
+            return;
+        }
+        if (name == wanted.Topic)
         {
             plan.Refuse(place, $"Topic '{name}' cannot take its own dead letters. Change {QueueRules.DeadLettersName}.");
         }
