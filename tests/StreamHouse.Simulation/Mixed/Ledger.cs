@@ -26,6 +26,9 @@ internal sealed record Written(int Number, string Key)
 {
     public Outcome Outcome { get; set; }
 
+    /// <summary>Null unless it is scheduled.</summary>
+    public DateTimeOffset? DueAt { get; set; }
+
     /// <summary>Null unless it was acknowledged.</summary>
     public (int Partition, long Offset)? Place { get; set; }
 

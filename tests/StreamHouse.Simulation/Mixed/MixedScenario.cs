@@ -19,6 +19,10 @@ internal sealed class MixedScenario(string name = "mixed", Feature[]? only = nul
     /// <summary>The same for a node that comes back from a snapshot.</summary>
     public static Scenario Snapshots { get; } = new MixedScenario("mixed snapshots", [Feature.PutBack], hasCluster: true);
 
+    /// <summary>The same for a queue that fails over, and comes back with its topic.</summary>
+    public static Scenario Failovers { get; } = new MixedScenario(
+        "mixed failovers", [Feature.Queues, Feature.Transactions, Feature.Mirror, Feature.Promote, Feature.FailBack, Feature.Undelete]);
+
     /// <summary>Tests and mutations name seeds of this one. Workers would change the course of those runs.</summary>
     public static Scenario WithoutQueues { get; } = new MixedScenario("mixed without queues") { MayHaveQueues = false };
 

@@ -23,8 +23,10 @@ internal sealed class Stage : IDisposable
         (_run, Regions, Story) = (run, regions, run.Story = new Story(run.Kernel));
         Sites = regions.Regions.ConvertAll(region => new Site(regions, region, features));
         (Home, _isClassic) = (Sites[0], features.Contains(Feature.Classic));
-        Writer = new(run.Kernel, Ledger, Story, features.Contains(Feature.Transactions));
-        Workers = features.Contains(Feature.Queues) ? new(run.Kernel, Ledger, Story) : null;
+        QueueChoices choices = new(IsOrdered: run.Kernel.Seed % 2 == 0, HasTrueClocks: !features.Contains(Feature.WrongClock));
+        bool hasQueue = features.Contains(Feature.Queues);
+        Writer = new(run.Kernel, Ledger, Story, features.Contains(Feature.Transactions)) { Schedules = hasQueue && choices.HasSchedules };
+        Workers = hasQueue ? new(run.Kernel, Ledger, Story, choices) : null;
     }
 
     public SimRegions Regions { get; }

@@ -83,6 +83,7 @@ internal sealed class TopicSteps(Stage stage)
         await Home.OrderAsync(broker => broker.Recovery!.CreateCheckpointAsync(default));
         TopicId deleted = (await Home.DescribeAsync(Stage.Topic)).Id;
         await Home.OrderAsync(broker => broker.Topics.Find(deleted) is null ? Task.CompletedTask : broker.TopicAdmin.DeleteAsync(deleted, default));
+        await (stage.Workers is null ? Task.CompletedTask : Workers.RequireNoRowsAsync(Home));
         await stage.WaitAsync(stage.Random.NextDouble());
         BranchRequest request = new(BranchKind.Undelete, Stage.Topic, Stage.Topic);
         await Home.OrderAsync(

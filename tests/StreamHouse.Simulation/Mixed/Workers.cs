@@ -1,6 +1,8 @@
+using StreamHouse.Broker;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Queues;
+using StreamHouse.Contracts.Topics;
 using StreamHouse.Simulation.Kernel;
 using StreamHouse.Simulation.Queues;
 using StreamHouse.Simulation.Regions;
@@ -8,20 +10,14 @@ using StreamHouse.Simulation.Regions;
 namespace StreamHouse.Simulation.Mixed;
 
 /// <summary>
-/// The workers of a queue with key order, in the producer's region. Like an application, they create their queue when they start. They must get
-/// each record in order, and none after its confirmed accept.
+/// The workers of a queue, in the producer's region. They create it only where it is missing, so its settings must survive each step of the operator.
+/// They must get each record, none early or out of its order, and none after its confirmed accept.
 /// </summary>
-internal sealed class Workers(SimKernel kernel, Ledger ledger, Story story) : Application(kernel)
+internal sealed class Workers(SimKernel kernel, Ledger ledger, Story story, QueueChoices choices) : Application(kernel)
 {
     private const string Group = "shipping";
 
-    private static readonly Dictionary<string, string?> Settings = new()
-    {
-        [QueueRules.StartName] = "earliest",
-        [QueueRules.IsolationName] = "read_committed",
-        [QueueRules.OrderName] = "key",
-        [QueueRules.DeliveryLimitName] = "10",
-    };
+    private static readonly TimeSpan SkewMax = TimeSpan.FromSeconds(1);
 
     private readonly HashSet<Written> _handled = [];
     private readonly Dictionary<Written, TimeSpan> _confirmed = [];
@@ -44,12 +40,17 @@ internal sealed class Workers(SimKernel kernel, Ledger ledger, Story story) : Ap
             .SelectMany(queue => queue.Partitions).Select(partition => partition.StartOffset),
     ];
 
+    /// <summary>Call it after the deletion of the topic.</summary>
+    public static async Task RequireNoRowsAsync(Site site) => Require(
+        await site.OrderAsync(broker => Task.FromResult(broker.Cluster.Settings.Groups.RowsOf(Group).IsEmpty))
+            || (await site.OrderAsync(broker => broker.Queues.ListAsync(Group, null, default))).Count > 0,
+        $"The deleted topic has left the settings of its queue in {site.Name}.");
+
     protected override async Task<TimeSpan> StepAsync(Site site)
     {
         if (!_hasQueue)
         {
-            await site.OrderAsync(broker => broker.Cluster.ChangeGroupSettingsAsync(Group, Settings, default));
-            await site.OrderAsync(broker => broker.Queues.CreateAsync(Group, SimRemoteLog.Require(broker, Stage.Topic).Id, default));
+            await site.OrderAsync(CreateAsync);
             _hasQueue = true;
         }
         try
@@ -77,6 +78,23 @@ internal sealed class Workers(SimKernel kernel, Ledger ledger, Story story) : Ap
         return Task.CompletedTask;
     }
 
+    private async Task CreateAsync(LocalBroker broker)
+    {
+        TopicId topic = SimRemoteLog.Require(broker, Stage.Topic).Id;
+        if ((await broker.Queues.ListAsync(Group, topic, default)).Count == 0)
+        {
+            await broker.Cluster.ChangeGroupSettingsAsync(Group, choices.ToRows(), default);
+            await broker.Queues.CreateWithAsync(Group, topic, [QueueDefaults.MarkName], default);
+            return;
+        }
+
+        // Few records die, so most runs would not notice a lost topic of letters.
+        await broker.Cluster.ReadAsync(isFresh: true);
+        Dictionary<string, string> wanted = QueueDefaults.Fill(Group, choices.ToRows().ToDictionary(row => row.Key, row => row.Value!));
+        string[] changed = [.. broker.Cluster.Settings.Groups.OfQueues(Group).Except(wanted).Select(setting => $"{setting.Key}={setting.Value}")];
+        Require(changed.Length == 0, $"The queue has lost its settings, and has {string.Join(' ', changed)}.");
+    }
+
     private void Check(Site site, TakenRecord taken)
     {
         Written record = ledger.Records[taken.Number];
@@ -84,14 +102,16 @@ internal sealed class Workers(SimKernel kernel, Ledger ledger, Story story) : Ap
         story.Acted.Add(Feature.Queues);
         Require(record.Outcome != Outcome.Hidden, $"A worker gets {record}, whose transaction is open or aborted.");
         Require(!_confirmed.ContainsKey(record), $"A worker gets {record} in {site.Name} again after a confirmed accept.");
-        Written? skipped = ledger.FindSkipped(record, Unhandled.Where(older => !ledger.IsReplaced(older, [record])));
+        bool isEarly = record.DueAt - SkewMax > Kernel.World.Clock.GetUtcNow();
+        Require(!isEarly, $"A worker gets {record} in {site.Name} before its time.");
+        Written? skipped = choices.IsOrdered ? ledger.FindSkipped(record, Unhandled.Where(older => !ledger.IsReplaced(older, [record]))) : null;
         Require(skipped is null, $"A worker gets {record} in {site.Name}, but {skipped} is not finished.");
     }
 
     // Some early deliveries fail or are abandoned, so that the operator's steps meet open records between finished ones.
     private async Task HandleAsync(Site site, TakenRecord taken, long holder)
     {
-        (Written record, bool fails) = (ledger.Records[taken.Number], taken.Count < 3 && Random.Chance(0.25));
+        (Written record, bool fails) = (ledger.Records[taken.Number], taken.Count <= choices.FailuresMax && Random.Chance(0.25));
         if (fails && Random.Chance(0.6))
         {
             return;

@@ -35,6 +35,9 @@ internal sealed class Writer(SimKernel kernel, Ledger ledger, Story story, bool 
     /// <summary>The only field of its records' schema, which it registers as serializers do. Null for records without a schema.</summary>
     public string? Field { get; set; }
 
+    /// <summary>Whether some of its records are due later.</summary>
+    public bool Schedules { get; init; }
+
     /// <summary>Whether a transactional producer must begin anew after this error.</summary>
     public static bool EndsTransaction(BrokerErrorCode error) => error is BrokerErrorCode.ProducerFenced or BrokerErrorCode.InvalidProducerEpoch
         or BrokerErrorCode.InvalidTransactionState or BrokerErrorCode.UnknownProducer;
@@ -65,7 +68,11 @@ internal sealed class Writer(SimKernel kernel, Ledger ledger, Story story, bool 
         byte[] key = Encoding.ASCII.GetBytes(record.Key);
         int partition = KeyPartitioner.PartitionOf(key, topic.Partitions);
         using RecordBatchBuilder builder = new();
-        builder.Add(Kernel.World.Clock.GetUtcNow().ToUnixTimeMilliseconds(), key, record.Value);
+        DateTimeOffset now = Kernel.World.Clock.GetUtcNow();
+        record.DueAt = Schedules && record.Number % 4 == 3 ? now.AddSeconds(6) : null;
+        RecordHeader[] headers =
+            record.DueAt is { } due ? [RecordHeader.FromText("streamhouse.deliver-at", $"{due.ToUnixTimeMilliseconds()}")] : [];
+        builder.Add(now.ToUnixTimeMilliseconds(), key, record.Value, headers);
         byte[] batch = builder.Build(new()
         {
             ProducerId = producer.Id,

@@ -555,6 +555,21 @@ internal enum EngineBreak
     /// <summary>A node that a rolled-back majority contradicts names no loss, and asks for an empty folder.</summary>
     FollowRolledBackNodes,
 
+    /// <summary>A queue has Kafka's defaults, however it was created.</summary>
+    IgnoreQueueDefaults,
+
+    /// <summary>A queue delivers a scheduled record at once.</summary>
+    IgnoreSchedules,
+
+    /// <summary>A mirror copies the start offsets of a queue without its settings.</summary>
+    MirrorWithoutQueueSettings,
+
+    /// <summary>A deleted topic leaves the groups and settings of its queues.</summary>
+    KeepQueueSettingsOfDeletedTopic,
+
+    /// <summary>An undeleted topic has its queues without their settings.</summary>
+    UndeleteWithoutQueueSettings,
+
     /// <summary>A server loads a queue without its lease, and keeps the version.</summary>
     LoadWithoutFence,
 

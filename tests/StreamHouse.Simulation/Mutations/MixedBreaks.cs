@@ -7,6 +7,7 @@ namespace StreamHouse.Simulation.Mutations;
 internal static class MixedBreaks
 {
     private const string Mixed = "mixed without queues";
+    private const string Failovers = "mixed failovers";
 
     public static IReadOnlyList<Patch> Patches { get; } =
     [
@@ -24,6 +25,12 @@ internal static class MixedBreaks
         new(RestartUnderMembers, "MirrorRestarts", "StoredReaders.Reads(g, topic.Name)", "false"),
         new(FollowRolledBackNodes, "RosterBook", "$\"{problem} {advice}\"",
             "problem == Verdicts.Contradicted ? NodeRefusedException.StartAnew : problem + ' ' + advice"),
+        new(IgnoreQueueDefaults, "QueueServices", "QueueRules.Of(Cluster.Settings.Groups, group, known)",
+            "new QueueRules(Cluster.Settings.Groups.Of(group))"),
+        new(IgnoreSchedules, "RecordAdmission", "rules.DelayMaxMs > 0", "false"),
+        new(MirrorWithoutQueueSettings, "QueueSettingsCopier", "!snapshot.HasQueues", "true"),
+        new(KeepQueueSettingsOfDeletedTopic, "SqlMetadataStore", "QueueSettingSql.Release(s, topic)", "true"),
+        new(UndeleteWithoutQueueSettings, "QueueCopySql", "QueueSettingSql.Unpack(session, group, branch);", ""),
     ];
 
     public static IReadOnlyList<DeliberateBreak> All { get; } =
@@ -38,5 +45,10 @@ internal static class MixedBreaks
         DeliberateBreak.Engine(ForgetJoinedEnd, "lets a new group skip the records of a waiting child", Mixed, 18, 100),
         DeliberateBreak.Engine(RestartUnderMembers, "replaces a mirror under the members that read it", Mixed, 11, 200),
         DeliberateBreak.Engine(FollowRolledBackNodes, "lets a node follow a majority that was rolled back", "mixed snapshots", 1, 40),
+        DeliberateBreak.Engine(IgnoreQueueDefaults, "gives each queue Kafka's defaults", Failovers, 1, 20),
+        DeliberateBreak.Engine(IgnoreSchedules, "delivers a scheduled record at once", Failovers, 1, 20),
+        DeliberateBreak.Engine(MirrorWithoutQueueSettings, "promotes a queue without its settings", Failovers, 1, 20),
+        DeliberateBreak.Engine(KeepQueueSettingsOfDeletedTopic, "keeps the settings of a deleted topic's queue", Failovers, 1, 20),
+        DeliberateBreak.Engine(UndeleteWithoutQueueSettings, "undeletes a queue without its settings", Failovers, 1, 20),
     ];
 }

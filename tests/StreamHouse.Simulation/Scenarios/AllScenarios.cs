@@ -36,7 +36,7 @@ internal static class AllScenarios
             .. NodeIncident.All, .. QuorumIncident.All, QuorumScale.Small, QuorumScale.Large, .. QuorumTraffic.All,
             .. RecoveryIncident.All, .. MirrorScenario.Incidents, .. ActiveScenario.Incidents,
             .. BalanceScenarios.Incidents, .. ColdScenarios.Incidents, .. SplitScenarios.Incidents, MixedScenario.Wipes,
-            MixedScenario.Snapshots,
+            MixedScenario.Snapshots, MixedScenario.Failovers,
             MixedScenario.WithoutQueues, .. QueueIncident.All,
         ])
         .FirstOrDefault(s => s.Name == name);
