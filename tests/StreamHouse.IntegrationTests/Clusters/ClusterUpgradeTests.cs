@@ -26,13 +26,12 @@ public sealed class ClusterUpgradeTests(ITestOutputHelper output) : IAsyncDispos
     public async Task Cluster_of_the_latest_release_is_upgraded_node_by_node_under_load()
     {
         string old = await Versions.BuildLatestAsync();
-
-        // The leaders of 0.5.0 lose writes with acks=1 in an election, so a busy machine must not cause one.
-        _site.Shared.AddRange(["Cluster:ReplicaPause=10s", "LocalUploads:FlushInterval=2s", "ShutdownTimeout", "StartTimeout=2m"]);
+        _site.Shared.AddRange(["LocalUploads:FlushInterval=2s", "ShutdownTimeout", "StartTimeout=2m"]);
         await Task.WhenAll(_site.Seeds.Select(name => StartAsync(name, old)));
         await RunAsync("a", $"topic create {KafkaLoad.Topic} --partitions {KafkaLoad.Partitions}");
         await using KafkaLoad load = new(Servers);
         await load.ProgressAsync();
+        await RunAsync("a", $"queue create {KafkaLoad.Topic} workers");
         string leader = (await RunAsync("a", "node list --output json")).Json.GetProperty("leader").GetString()!;
         (string first, string last) = (_site.Seeds.First(name => name != leader), _site.Seeds.Last(name => name != leader));
 
@@ -51,10 +50,7 @@ public sealed class ClusterUpgradeTests(ITestOutputHelper output) : IAsyncDispos
             await RestartAsync(last, old, asked: first, wipes: true);
             await CheckAsync(load);
         }
-        (await CliRun.RunAsync(_nodes[first].Grpc, "queue", "create", KafkaLoad.Topic, "workers")).Error.ShouldContain("version without queues");
         await RestartAsync(last, ServerProcess.Executable, asked: first);
-        await RunAsync(last, $"queue create {KafkaLoad.Topic} workers");
-        (await RunAsync(last, $"queue receive {KafkaLoad.Topic} workers --wait 30s --then ack")).Output.ShouldNotBeEmpty();
         await CheckAsync(load);
         foreach (string name in _site.Seeds)
         {
@@ -99,7 +95,7 @@ public sealed class ClusterUpgradeTests(ITestOutputHelper output) : IAsyncDispos
         await StartAsync(name, program);
     }
 
-    // Each node is healthy, changes the metadata, and sees the changes of the others.
+    // Each node is healthy, changes the metadata, sees the changes of the others, and serves the queue.
     private async Task CheckAsync(KafkaLoad load)
     {
         foreach (string name in _site.Seeds)
@@ -108,6 +104,7 @@ public sealed class ClusterUpgradeTests(ITestOutputHelper output) : IAsyncDispos
             await RunAsync(name, $"topic create topic-{++_topics} --partitions 1");
             await RunAsync(name, $"topic alter topic-{Math.Max(1, _topics - 1)} --config max.message.bytes={100_000 + _topics}");
             await RunAsync(name, $"group describe {KafkaLoad.Topic}");
+            (await RunAsync(name, $"queue receive {KafkaLoad.Topic} workers --wait 30s")).Output.ShouldNotBeEmpty();
         }
         await load.ProgressAsync();
     }
