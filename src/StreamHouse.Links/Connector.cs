@@ -22,7 +22,7 @@ internal sealed class Connector(SourceOptions options) : IDisposable
     /// <summary>The largest response other than that of a fetch.</summary>
     public const int ResponseBytesMax = 16 << 20;
 
-    // Sources slow down all logins of an address that sends many wrong passwords.
+    // Sources slow down all logins of an address that sends many wrong passwords. The pause also helps one that limits new connections.
     private static readonly TimeSpan RefusalPause = TimeSpan.FromSeconds(2);
 
     private readonly ResponseMemory _memory = new(new BufferPool(1 << 20), new Budget(2 * ResponseBytesMax), ResponseBytesMax);
@@ -35,6 +35,11 @@ internal sealed class Connector(SourceOptions options) : IDisposable
 
     public async Task<SourceConnection> OpenAsync(SourceAddress address, CancellationToken ct)
     {
+        // A source on loopback can advertise brokers elsewhere.
+        if (options.ExposesLoginTo(address))
+        {
+            throw new LinkException(options.ExplainExposure(address.ToString()));
+        }
         Socket socket = Admit();
         Stream? stream = null;
         SaslLogin? login = null;
@@ -55,7 +60,7 @@ internal sealed class Connector(SourceOptions options) : IDisposable
             Close(socket);
             lock (_lock)
             {
-                _refusal = login is { WasRefused: true } ? (e.Message, Stopwatch.GetTimestamp()) : _refusal;
+                _refusal = login is { WasRefused: true } or { WasThrottled: true } ? (e.Message, Stopwatch.GetTimestamp()) : _refusal;
             }
             throw;
         }

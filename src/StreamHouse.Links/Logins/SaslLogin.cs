@@ -24,6 +24,9 @@ internal sealed class SaslLogin(SourceConnection connection, SourceOptions optio
     /// <summary>Whether the source has refused the user, the password or the token.</summary>
     public bool WasRefused { get; private set; }
 
+    /// <summary>Whether the source has refused only because it gets too many new connections.</summary>
+    public bool WasThrottled { get; private set; }
+
     private SourceAddress Address => connection.Channel.Address;
 
     /// <summary>Logs in. A failure closes the connection.</summary>
@@ -62,7 +65,7 @@ internal sealed class SaslLogin(SourceConnection connection, SourceOptions optio
         {
             await RunAsync(ct);
         }
-        catch (LinkException) when (WasRefused)
+        catch (LinkException) when (WasRefused || WasThrottled)
         {
             // A connection cannot change its user, and MSK takes each session of a role for another user. A new connection can log in.
             connection.Channel.WasCut = true;
@@ -137,7 +140,15 @@ internal sealed class SaslLogin(SourceConnection connection, SourceOptions optio
         connection.Channel.Hint = " It did not finish the login.";
         SaslAuthenticateResponse response =
             await connection.CallAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(new() { AuthBytes = Encoding.UTF8.GetBytes(message) }, ct);
-        WasRefused = response.ErrorCode == KafkaErrorCode.SaslAuthenticationFailed;
+
+        // Amazon MSK reports its limit with the code of a wrong login.
+        bool hasFailed = response.ErrorCode == KafkaErrorCode.SaslAuthenticationFailed;
+        WasThrottled = hasFailed && response.ErrorMessage?.Contains("Too many connects", StringComparison.OrdinalIgnoreCase) == true;
+        WasRefused = hasFailed && !WasThrottled;
+        if (WasThrottled)
+        {
+            throw new LinkException($"{Address} gets more new connections each second than it takes. The link tries again in a moment.");
+        }
         _lifetimeMs = response.SessionLifetimeMs;
         return response.ErrorCode == KafkaErrorCode.None ? Encoding.UTF8.GetString(response.AuthBytes)
             : throw (WasRefused ? new LinkException($"{Address} refused the login. {_advice}")

@@ -23,8 +23,11 @@ internal static class TokenEndpoint
         Uri url = new(link.TokenUrl);
         string name = $"The token endpoint at {url.Authority}";
         using HttpClient http = Connect(link, url);
-        using FormUrlEncodedContent form = new(new Dictionary<string, string> { ["grant_type"] = "client_credentials", ["scope"] = link.TokenScope }
-            .Where(field => field.Value.Length > 0));
+        Dictionary<string, string> fields = new()
+        {
+            ["grant_type"] = "client_credentials", ["scope"] = link.TokenScope, ["audience"] = link.TokenAudience,
+        };
+        using FormUrlEncodedContent form = new(fields.Where(field => field.Value.Length > 0));
         try
         {
             using HttpResponseMessage response = await http.PostAsync(url, form);
@@ -39,7 +42,8 @@ internal static class TokenEndpoint
                 ? $", {answer.Error}"
                 : answer is null ? ", not the JSON of OAuth" : "";
             throw new LinkException(
-                $"{name} gave no token (status {(int)response.StatusCode}{code}). Check the link's TokenUrl, User, password and TokenScope.");
+                $"{name} gave no token (status {(int)response.StatusCode}{code}). "
+                + "Check the link's TokenUrl, User, password, TokenScope and TokenAudience.");
         }
         catch (HttpRequestException e)
         {

@@ -33,13 +33,27 @@ internal static partial class LoginSettings
             (hasUrl && mechanism != OAuth, $"TokenUrl: only {OAuth} uses it."),
             (hasUrl && !IsSafe(link.TokenUrl), "TokenUrl: it must be an https:// address without a login. Only loopback may have http://."),
             (link.TokenScope.Length > 0 && !hasUrl, "TokenScope: it needs TokenUrl."),
+            (link.TokenAudience.Length > 0 && !hasUrl, "TokenAudience: it needs TokenUrl."),
             (link.TokenExtensions.Length > 0 && mechanism != OAuth, $"TokenExtensions: only {OAuth} uses them."),
             (!link.ListExtensions().All(Extension().IsMatch), "TokenExtensions: each must be name=value, with a name of letters other than 'auth'."),
             (link.AwsRegion.Length > 0 && mechanism != Iam, $"AwsRegion: only {Iam} uses it."),
             (mechanism == Iam && !Region().IsMatch(link.FindRegion()), "AwsRegion: set it to the cluster's region, such as eu-west-1."),
+            (SourceAddress.ParseList(link.Address)?.Any(link.ExposesLoginTo) == true, $"Tls: {link.ExplainExposure("the source")}"),
+            (link.ExposesRegistryLogin(), "Registry: http:// would send its password in clear text. Use https://, or set AllowClearTextLogin=true."),
         ];
         return checks.Where(check => check.IsWrong).Select(check => check.Problem);
     }
+
+    /// <summary>Whether a login at a broker would put a password or a token on the network, against the settings. SCRAM sends neither.</summary>
+    public static bool ExposesLoginTo(this SourceOptions link, SourceAddress broker) =>
+        link is { UsesTls: false, AllowClearTextLogin: false, MechanismInForce: Plain or OAuth or Iam } && !broker.IsLoopback;
+
+    public static string ExplainExposure(this SourceOptions link, string broker) =>
+        $"The link would send its {(link.MechanismInForce == Plain ? "password" : "token")} to {broker} in clear text. "
+        + "Set its Tls=true, or accept that with its AllowClearTextLogin=true.";
+
+    private static bool ExposesRegistryLogin(this SourceOptions link) => link is { RegistryUser.Length: > 0, AllowClearTextLogin: false }
+        && Uri.TryCreate(link.Registry, UriKind.Absolute, out Uri? url) && url is { Scheme: "http", IsLoopback: false };
 
     private static bool IsSafe(string text) => Uri.TryCreate(text, UriKind.Absolute, out Uri? url)
         && url is { UserInfo: "" } and ({ Scheme: "https" } or { Scheme: "http", IsLoopback: true });

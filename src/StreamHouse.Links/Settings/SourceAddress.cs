@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 
 namespace StreamHouse.Links.Settings;
 
@@ -10,6 +11,11 @@ internal sealed record SourceAddress
     public string Host { get; }
 
     public int Port { get; }
+
+    /// <summary>Whether the host is this machine, whatever a name server says.</summary>
+    public bool IsLoopback => IPAddress.TryParse(Host, out IPAddress? address)
+        ? IPAddress.IsLoopback(address)
+        : Host.Equals("localhost", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Returns null unless the host is a name or an IP address, and the port is valid.</summary>
     public static SourceAddress? Of(string host, int port)

@@ -31,6 +31,9 @@ internal sealed record SourceOptions
     /// <summary>The scopes to ask for, separated by spaces.</summary>
     public string TokenScope { get; init; } = "";
 
+    /// <summary>The audience to ask for. Empty for none.</summary>
+    public string TokenAudience { get; init; } = "";
+
     /// <summary>SASL extensions as <c>name=value</c>, separated by commas.</summary>
     public string TokenExtensions { get; init; } = "";
 
@@ -39,6 +42,9 @@ internal sealed record SourceOptions
 
     /// <summary>Null uses TLS with IAM, or if one of its files is set.</summary>
     public bool? Tls { get; init; }
+
+    /// <summary>Whether a password or a token may leave this machine without TLS.</summary>
+    public bool AllowClearTextLogin { get; init; }
 
     /// <summary>PEM file with the authorities that issue the source's certificates. Empty for those of the system.</summary>
     public string TlsAuthorityPath { get; init; } = "";

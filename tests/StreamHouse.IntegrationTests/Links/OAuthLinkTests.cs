@@ -27,7 +27,7 @@ public sealed class OAuthLinkTests : FolderTest
         await using WebApplication provider = await MockHttp.StartAsync(async context =>
         {
             IFormCollection form = await context.Request.ReadFormAsync(context.RequestAborted);
-            $"{form["grant_type"]}, {form["scope"]}".ShouldBe("client_credentials, kafka read");
+            $"{form["grant_type"]}, {form["scope"]}, {form["audience"]}".ShouldBe("client_credentials, kafka read, https://kafka");
             context.Request.Headers.Authorization.ToString().ShouldBe($"Basic {Convert.ToBase64String("mirror:a%3Ab%2B%C3%BC"u8)}");
             Interlocked.Increment(ref issued);
             await context.Response.WriteAsync($$"""{"access_token":"{{issuer.Issue("mirror")}}","expires_in":"2"}""", context.RequestAborted);
@@ -35,7 +35,7 @@ public sealed class OAuthLinkTests : FolderTest
         await using LinkSite source = await StartSourceAsync(issuer);
         await using LinkSite site = await LinkSite.StartAsync(
             $"Links:east:Address={source.Kafka}", $"Links:east:TokenUrl={provider.Urls.Single()}", "Links:east:TokenScope=kafka read",
-            "Links:east:User=mirror", $"Links:east:Password={Secret}");
+            "Links:east:TokenAudience=https://kafka", "Links:east:User=mirror", $"Links:east:Password={Secret}");
         await site.Mirrors.CreateAsync(new("east") { Topic = "orders" }, Ct);
 
         await Eventually.ValueAsync(() => Task.FromResult(Volatile.Read(ref issued)), count => count >= 3);

@@ -67,6 +67,7 @@ public sealed class LinkSettingsTests : IDisposable
     [InlineData("Links:east:TokenUrl: it must be an https", $"Links:east:TokenUrl=https://me:{Password}@a/token")]
     [InlineData("Links:east:TokenUrl: only", "Links:east:TokenUrl=https://a/token", "Links:east:Mechanism=PLAIN")]
     [InlineData("Links:east:TokenScope: it needs", "Links:east:TokenScope=kafka")]
+    [InlineData("Links:east:TokenAudience: it needs", "Links:east:TokenAudience=kafka")]
     [InlineData("Links:east:TokenExtensions: each must", "Links:east:TokenExtensions=a=1,auth=2")]
     [InlineData("Links:east:AwsRegion: set it", "Links:east:Mechanism=AWS_MSK_IAM")]
     [InlineData("Links:east:AwsRegion: only", "Links:east:AwsRegion=eu-west-1")]
@@ -79,6 +80,38 @@ public sealed class LinkSettingsTests : IDisposable
 
         message.ShouldContain(expected);
         message.ShouldNotContain(Password);
+    }
+
+    [Theory]
+    [InlineData("password to the source", "Mechanism=plain", "User=me", $"Password={Password}")]
+    [InlineData("token to the source", "Mechanism=OAUTHBEARER", $"Password={Password}")]
+    [InlineData("token to the source", "TokenUrl=https://a/token", "User=me", $"Password={Password}")]
+    [InlineData("token to the source", "Mechanism=AWS_MSK_IAM", "AwsRegion=eu-west-1", "Tls=false")]
+    public void A_login_leaves_this_machine_without_TLS_only_if_a_setting_accepts_that(string expected, params string[] login)
+    {
+        string message = Should.Throw<InvalidSettingsException>(() => ReadLink("Address=127.0.0.1:1,a:1")).Message;
+
+        message.ShouldContain(expected);
+        message.ShouldContain("AllowClearTextLogin=true");
+        ReadLink("Address=a:1", "AllowClearTextLogin=true").ExposesLoginTo(SourceAddress.Of("a", 1)!).ShouldBeFalse();
+        ReadLink("Address=a:1", "Tls=true").ExposesLoginTo(SourceAddress.Of("a", 1)!).ShouldBeFalse();
+        ReadLink("Address=127.0.0.1:1,[::1]:1,localhost:1").ExposesLoginTo(SourceAddress.Of("advertised", 1)!).ShouldBeTrue();
+
+        SourceOptions ReadLink(params string[] more) =>
+            Read("{}", [], [.. login.Concat(more).Select(setting => $"Links:east:{setting}")]).GetNamed<SourceOptions>().Single().Options;
+    }
+
+    [Fact]
+    public void A_registry_gets_its_password_without_TLS_only_if_a_setting_accepts_that()
+    {
+        string path = Path.Combine(_folder, "password");
+        File.WriteAllText(path, Password);
+        SourceOptions link = new() { Address = "a:1", Registry = "http://a:2", RegistryUser = "me", RegistryPasswordPath = path };
+
+        link.FindProblems().ShouldHaveSingleItem().ShouldContain("AllowClearTextLogin=true");
+        (link with { AllowClearTextLogin = true }).FindProblems().ShouldBeEmpty();
+        (link with { Registry = "https://a:2" }).FindProblems().ShouldBeEmpty();
+        (link with { Registry = "http://127.0.0.1:2" }).FindProblems().ShouldBeEmpty();
     }
 
     [Fact]

@@ -73,6 +73,20 @@ public sealed class TokenLoginTests
     }
 
     [Fact]
+    public async Task The_limit_of_MSK_on_new_connections_is_no_wrong_login()
+    {
+        await using ScriptedSource source =
+            Source(_ => new() { ErrorCode = KafkaErrorCode.SaslAuthenticationFailed, ErrorMessage = "[1b7d]: Too many connects" });
+        using KafkaLink link = source.Link(
+            o => o with { Mechanism = SourceOptions.Iam, Tls = false, AwsRegion = "eu-west-1", User = "example-key", Password = Secret });
+
+        string message = (await Should.ThrowAsync<LinkException>(link.DescribeAsync(null, Ct))).Message;
+
+        message.ShouldContain("more new connections");
+        message.ShouldNotContain("login");
+    }
+
+    [Fact]
     public async Task Kafkas_challenge_is_a_refusal()
     {
         await using ScriptedSource source = Source(step => step == 1
