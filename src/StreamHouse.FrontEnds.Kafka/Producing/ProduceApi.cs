@@ -160,6 +160,13 @@ internal sealed class ProduceApi(IBroker broker, BrokerDirectory directory, Fron
                         ? wrong : (KafkaErrorCode.UnknownTopicOrPartition, $"Topic '{found.Name}' has no partition {partition.Index}.");
                     reply.Refuse(next++, code, message);
                 }
+                else if (found.Config.Merge == MergeKind.Counter && !ProducedBatch.HasProducer(RecordsOf(frame.Body, partition)))
+                {
+                    // Kafka's clients retry by themselves, and a sum cannot show afterwards what it has counted twice.
+                    reply.Refuse(
+                        next++, KafkaErrorCode.InvalidRecord,
+                        $"Topic '{found.Name}' has counters, which would count a retry twice. Give the producer enable.idempotence=true.");
+                }
                 else if (_splits.MustTell(frame.Client, found, partition.Index, RecordsOf(frame.Body, partition)[..bytes]) && request.Acks != 0)
                 {
                     // Every client reads the metadata after this error. It resends the batch on a new connection.

@@ -53,6 +53,10 @@ internal static class ProducedBatch
     public static bool IsTransactional(ReadOnlySpan<byte> records) =>
         records.Length >= RecordBatchLayout.Records && (AttributesOf(records) & RecordBatchLayout.TransactionalFlag) != 0;
 
+    /// <summary>Whether the first batch comes from an idempotent producer.</summary>
+    public static bool HasProducer(ReadOnlySpan<byte> records) =>
+        records.Length >= RecordBatchLayout.Records && BinaryPrimitives.ReadInt64BigEndian(records[RecordBatchLayout.ProducerId..]) >= 0;
+
     private static (KafkaErrorCode Code, string Message) Second =>
         (KafkaErrorCode.InvalidRecord, "Each partition of a request may have only one record batch.");
 

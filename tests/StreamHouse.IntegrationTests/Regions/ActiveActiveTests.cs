@@ -74,7 +74,6 @@ public sealed class ActiveActiveTests
         (string Topic, string? Key, string? Value, int Partition, string? Header)[] records =
         [
             ("lww", "k", "v", 1 - home, null), ("lww", null, "v", home, null), ("lww", "k", "v", home, "streamhouse.merge"),
-            ("counter", "k", "five", home, null), ("counter", "k", "1.5", home, null), ("counter", "k", null, home, null),
             ("set", "k", """["a"]""", home, null), ("set", "k", """{"put":["a"]}""", home, null), ("set", "k", null, home, null),
         ];
         foreach ((string topic, string? key, string? value, int partition, string? header) in records)
@@ -84,6 +83,7 @@ public sealed class ActiveActiveTests
         (await east.ProduceOverKafkaAsync("lww", "k", null, home)).ShouldBe(KafkaErrorCode.None);
         await east.SendAsync("""POST /v1/topics/counter/records {"records":[{"key":"k","value":"five"}]}""", HttpStatusCode.BadRequest);
         await east.RunAsync("produce counter --key k five", 1);
+        await east.RunAsync("produce counter --key k 1.5", 1);
         await using Producer transactional = east.CreateTransactionalProducer();
         await using ProducerTransaction transaction = await transactional.BeginTransactionAsync();
         (await Should.ThrowAsync<StreamHouseException>(transactional.SendAsync("lww", "k"u8.ToArray(), "v"u8.ToArray()).AsTask()))
@@ -95,6 +95,21 @@ public sealed class ActiveActiveTests
         await east.RunAsync("topic create bad --regions east,west --merge lww --config streamhouse.merge=set", 2, "contradict");
         await east.RunAsync("topic alter lww --partitions 3", 2);
         await east.RunAsync("mirror promote lww", 3);
+    }
+
+    [Fact]
+    public async Task A_counter_takes_only_idempotent_producers_of_Kafka()
+    {
+        await using RegionRig rig = await TestSite.Quiet.StartRegionsAsync();
+        await rig.East.RunAsync("topic create counter --partitions 1 --regions east,west --merge counter");
+        await rig.West.RunAsync("topic create counter --partitions 1 --regions east,west --merge counter");
+
+        (await rig.East.ProduceOverKafkaAsync("counter", "k", "5")).ShouldBe(KafkaErrorCode.InvalidRecord);
+
+        Confluent.Kafka.ProducerConfig config = new() { BootstrapServers = rig.East.Kafka, EnableIdempotence = true };
+        using Confluent.Kafka.IProducer<string, string> producer = new Confluent.Kafka.ProducerBuilder<string, string>(config).Build();
+        await producer.ProduceAsync("counter", new() { Key = "k", Value = "2" }, Ct);
+        await rig.West.UntilItHasAsync("counter", "2");
     }
 
     private static async Task CreateTopicsAsync(RegionRig rig)

@@ -22,7 +22,9 @@ internal sealed class Region(string name, TestSite site) : IAsyncDisposable
     public string Name => name;
 
     /// <summary>The setting by which another server links to this one.</summary>
-    public string Link => $"Links:{name}:Address=127.0.0.1:{_port}";
+    public string Link => $"Links:{name}:Address={Kafka}";
+
+    public string Kafka => $"127.0.0.1:{_port}";
 
     public StreamHouseClient Client => _client!;
 
