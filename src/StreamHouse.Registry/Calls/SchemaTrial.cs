@@ -38,14 +38,14 @@ internal sealed class SchemaTrial(IBroker broker, RegistryParts parts, BrowsingT
         SchemaDraft draft = await reads.ParseAsync(await reads.ReadAsync(), SchemaMessages.SourceOf(request.Source), normalize: false);
         using BrowsingTurns.Turn turn = await turns.TakeAsync(isSearch: true, ct);
         long began = clock.GetTimestamp();
+        using ChunkReader reader = new(broker, caller, topic, memory, clock, ct);
         OffsetRange[] ranges = await new SearchRanges(broker.Partitions, topic, new V1.SearchRecordsRequest(), ct)
-            .FindAsync([.. Enumerable.Range(0, topic.Partitions)]);
+            .FindAsync([.. Enumerable.Range(0, topic.Partitions)], reader);
 
         // The schemas of all these records were registered before the ranges were found.
         TrialTally tally = new(await reads.ReadAsync(), parts.Parser, draft.RequireParsed(), request.Keys);
         long share = ShareOf(ranges, request.RecordsMax == 0 ? RecordsDefault : request.RecordsMax);
         bool isComplete = Array.TrueForAll(ranges, range => range.Count <= share);
-        using ChunkReader reader = new(broker, caller, topic, memory, clock, ct);
         for (int partition = 0; partition < ranges.Length; partition++)
         {
             (int number, long end) = (partition, ranges[partition].To);

@@ -138,10 +138,10 @@ internal sealed class RecordSearch(
 
         await (schemas?.RefreshAsync(ct) ?? default);
         using BrowsingTurns.Turn turn = await turns.TakeAsync(isSearch, ct);
-        RecordLens lens = LensOf(caller, topic, request.Decoding);
-        RecordFilter filter = new(request, lens, Compile);
-        ranges = ranges.Count > 0 ? ranges : await finder.FindAsync(partitions);
+        RecordLenses lenses = LensesOf(caller, topic, request.Decoding);
+        RecordFilter filter = new(request, lenses, Compile);
         using ChunkReader reader = new(broker, caller, topic, memory, clock, ct);
+        ranges = ranges.Count > 0 ? ranges : await finder.FindAsync(partitions, reader);
         PartitionScan[] scans =
             [.. partitions.Zip(ranges, (p, r) => new PartitionScan(p, r, request.Order == SearchOrder.Unspecified, filter, limit))];
         List<(PartitionScan Scan, long Offset)> matches = await PageScan.FindAsync(scans, reader, limit, clock);

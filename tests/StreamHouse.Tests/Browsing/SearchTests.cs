@@ -134,6 +134,26 @@ public sealed class SearchTests(BrowsingRig rig)
         (page.Records.Count, page.PartlySearched).ShouldBe((0, 1));
     }
 
+    [Theory]
+    [InlineData(5000, 100_001)]
+    [InlineData(500, 110_004)]
+    public async Task Time_range_finds_late_records_and_is_not_ended_by_one_wrong_clock(long laterMs, long scanned)
+    {
+        string topic = await rig.NewTopicAsync();
+        await rig.AppendAsync(topic, 0, [new([1], TimestampMs: 1000), new([1], TimestampMs: 9000), new([1], TimestampMs: 1500)]);
+        for (int i = 0; i < 11; i++)
+        {
+            await rig.AppendAsync(topic, 0, Enumerable.Repeat(new TestRecord([1], TimestampMs: laterMs), 10_000));
+        }
+        await rig.AppendAsync(topic, 0, [new([1], TimestampMs: laterMs)]);
+        RecordQuery query = new(topic) { Since = DateTimeOffset.UnixEpoch.AddSeconds(1), Until = DateTimeOffset.UnixEpoch.AddSeconds(2) };
+
+        List<RecordPage> pages = await rig.Records.SearchAsync(query).ToListAsync();
+
+        pages.SelectMany(page => page.Records).Select(record => record.Position.Offset).ShouldBe([2, 0]);
+        pages.Sum(page => page.Scanned).ShouldBe(scanned);
+    }
+
     [Fact]
     public async Task Large_records_come_in_small_pages_also_after_small_records()
     {

@@ -4,12 +4,16 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Security;
 using FetchRequest = StreamHouse.Contracts.Partitions.FetchRequest;
+using Record = StreamHouse.Records.Record;
 
 namespace StreamHouse.Services.Browsing.Scanning;
 
 /// <summary>Finds the offsets that a search must read.</summary>
 internal sealed class SearchRanges(IPartitions log, TopicDescription topic, SearchRecordsRequest request, CancellationToken ct)
 {
+    /// <summary>A search reads so many offsets beyond the first record at its end time, because timestamps can be out of order.</summary>
+    private const long LateOffsetsMax = 100_000;
+
     // Shorter than the timeouts of clients and proxies.
     private static readonly TimeSpan LiveWaitMax = TimeSpan.FromSeconds(5);
 
@@ -17,13 +21,18 @@ internal sealed class SearchRanges(IPartitions log, TopicDescription topic, Sear
     private int LookupsMax => request.HasSinceMs || request.HasUntilMs ? 8 : SearchCursor.PartitionsMax;
 
     /// <summary>Finds the ranges of a new search.</summary>
-    public async Task<OffsetRange[]> FindAsync(int[] partitions)
+    public async Task<OffsetRange[]> FindAsync(int[] partitions, ChunkReader reader)
     {
         OffsetPatience patience = new();
         List<OffsetRange> ranges = [];
         foreach (int[] some in partitions.Chunk(LookupsMax))
         {
-            ranges.AddRange(await Task.WhenAll(some.Select(partition => FindAsync(new TopicPartition(topic.Id, partition), patience))));
+            (OffsetRange, long)[] found = await Task.WhenAll(some.Select(partition => FindAsync(new TopicPartition(topic.Id, partition), patience)));
+            foreach ((int partition, (OffsetRange range, long cut)) in some.Zip(found))
+            {
+                bool mayCut = cut < range.To && await HasEndedAsync(reader, partition, range with { From = cut });
+                ranges.Add(mayCut ? new OffsetRange(Math.Min(range.From, cut), cut) : range);
+            }
         }
         return [.. ranges];
     }
@@ -47,21 +56,37 @@ internal sealed class SearchRanges(IPartitions log, TopicDescription topic, Sear
         return new OffsetRange(from, Math.Max(from, found.LastStableOffset));
     }
 
-    private async Task<OffsetRange> FindAsync(TopicPartition partition, OffsetPatience patience)
+    // One record from a wrong clock can reach the end time long before the others do.
+    private async Task<bool> HasEndedAsync(ChunkReader reader, int partition, OffsetRange rest)
+    {
+        bool hasEnded = false;
+        await reader.ReadAsync(partition, rest.From, rest, bytesMax: 1, Visit);
+        return hasEnded;
+
+        bool Visit(in Record record)
+        {
+            hasEnded = record.Timestamp >= request.UntilMs;
+            return false;
+        }
+    }
+
+    // Returns the range without regard to the end time, and the offset at which that time probably lets it end.
+    private async Task<(OffsetRange Range, long Cut)> FindAsync(TopicPartition partition, OffsetPatience patience)
     {
         long end = await AskAsync(OffsetQuery.LatestStable, -1);
         if (end == 0 || (request.Order == SearchOrder.Live && !request.HasOffset && !request.HasSinceMs))
         {
-            return new OffsetRange(end, end);
+            return (new OffsetRange(end, end), end);
         }
         long from = request.HasSinceMs ? await FindTimeAsync(request.SinceMs) : await AskAsync(OffsetQuery.Earliest, -1);
-        long to = request.HasUntilMs ? await FindTimeAsync(request.UntilMs) : end;
+        long cut = request.HasUntilMs ? await FindTimeAsync(request.UntilMs) + LateOffsetsMax : end;
+        long to = end;
         if (request.HasOffset)
         {
             long offset = Math.Min(request.Offset, end);
             (from, to) = request.Order == SearchOrder.Unspecified ? (from, Math.Min(to, offset + 1)) : (Math.Max(from, offset), to);
         }
-        return new OffsetRange(Math.Min(from, to), to);
+        return (new OffsetRange(Math.Min(from, to), to), cut);
 
         async Task<long> AskAsync(OffsetQuery query, long ms) => (await log.FindOffsetAsFollowerAsync(partition, query, ms, patience, ct)).Offset;
 
