@@ -39,6 +39,17 @@ internal static class SealClaims
     /// <summary>Returns an owner's turn, or 0. An operator who has removed the seal has released all claims.</summary>
     public static long Find(string claims, bool isSealed, string owner) => Read(claims, isSealed).Find(c => c.Owner == owner).Turn;
 
+    /// <summary>Whether a topic has been sealed ever since this owner took it over.</summary>
+    public static bool IsTakenOver(TopicConfig config, string owner) =>
+        Read(config[Name], config.IsSealed).Exists(c => c.Owner == owner && c.TakesOver);
+
+    /// <summary>Gives a topic the seal and the claims of the topic whose name it takes.</summary>
+    public static TopicConfig Carry(TopicConfig from, TopicConfig to)
+    {
+        TopicConfig config = from.IsSealed ? to.With(TopicConfig.SealedName, "true") : to.Without(TopicConfig.SealedName);
+        return from[Name].Length > 0 ? config.With(Name, from[Name]) : config.Without(Name);
+    }
+
     /// <summary>Merges the claims that a change sets into the stored ones, and seals or unseals the topic.</summary>
     /// <exception cref="BrokerException">A claim is malformed, or another mirror has taken over.</exception>
     public static TopicConfig Merge(TopicConfig stored, TopicConfig changed)

@@ -197,6 +197,7 @@ public sealed class CopiedGroupTests : MirrorRig
         await Rig.AppendAsync(Topic, "v");
         await CommitAsync("local", 2);
         await CommitAsync("moved", 1);
+        await ClaimAsync();
         Set((TopicConfig.SealedName, "false"), (LinkFacts.MirrorOf, $"{Topic.Id}"), (LinkFacts.PromotedOffsets, $"0:{promoted}:-1"));
         Show(start, 4);
         Source.Commits[("moved", "t")] = 3;

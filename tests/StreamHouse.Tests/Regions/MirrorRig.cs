@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Mirroring.Links;
+using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
@@ -67,6 +68,13 @@ public abstract class MirrorRig : IAsyncLifetime
     {
         await Mirrors.PromoteAsync(topic, promotion, Ct);
         return await UntilAsync(m => m.State == MirrorState.Promoted, topic);
+    }
+
+    /// <summary>Claims the seal of "t", as the source does in its planned promotion.</summary>
+    private protected Task ClaimAsync(SealStep step = SealStep.TakeOver)
+    {
+        string claim = SealClaims.Format($"{ScriptedSource.FirstId}", SealClaims.TurnOf(1, step));
+        return Rig.Broker.TopicAdmin.ChangeConfigAsync(Topic.Id, [new(SealClaims.Name, TopicConfigOperation.Set, claim)], Ct);
     }
 
     private protected Task CommitAsync(string group, long offset) =>

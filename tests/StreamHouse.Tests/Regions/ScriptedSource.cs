@@ -9,7 +9,7 @@ namespace StreamHouse.Tests.Regions;
 /// <summary>A source whose partitions all have the batches that a test chooses.</summary>
 internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
 {
-    private static readonly Guid FirstId = new("00000000-0000-0000-0000-000000000001");
+    public static readonly Guid FirstId = new("00000000-0000-0000-0000-000000000001");
 
     private volatile Log _log = new(0, 0, []);
 

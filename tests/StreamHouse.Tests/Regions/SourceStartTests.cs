@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
 
@@ -30,12 +31,15 @@ public sealed class SourceStartTests : MirrorRig
     }
 
     [Theory]
-    [InlineData(true, null)]
-    [InlineData(false, "t.diverged")]
-    public async Task Failback_keeps_a_topic_that_has_lost_the_start_that_its_mirror_knew(bool isKnown, string? branch)
+    [InlineData(true, (int)SealStep.TakeOver, 0)]
+    [InlineData(false, (int)SealStep.TakeOver, 2)]
+    [InlineData(true, (int)SealStep.Hold, 2)]
+    [InlineData(true, (int)SealStep.Release, 2)]
+    public async Task Failback_without_a_common_record_needs_the_known_start_and_the_takeover(bool isKnown, int step, long stray)
     {
         await Rig.Broker.TopicAdmin.CreateAsync("t", 1, Durability.Object, TopicConfig.Default, Ct);
         await Rig.AppendAsync(Topic, "v", "v");
+        await ClaimAsync((SealStep)step);
         string start = isKnown ? ServerStarts.FindLast((await Rig.Store.ReadSettingsAsync(Ct))[ServerStarts.Name])! : "2:lost";
         Set(
             (TopicConfig.SealedName, "false"), (LinkFacts.MirrorOf, $"{Topic.Id}"), (LinkFacts.PromotedOffsets, "0:2:-1"),
@@ -44,7 +48,19 @@ public sealed class SourceStartTests : MirrorRig
 
         MirrorRestart back = await Mirrors.FailBackAsync(new MirrorRequest("east") { Topic = "t" }, _ => Task.CompletedTask, Ct);
 
-        back.Branch.ShouldBe(branch);
+        (back.Branch, back.StrayOffsets).ShouldBe((stray > 0 ? "t.diverged" : null, stray));
+        back.Mirror.Warnings.Any(warning => warning.Contains("can differ from the source")).ShouldBe(stray > 0);
+    }
+
+    [Fact]
+    public async Task Forced_promotion_remembers_that_the_mirror_had_diverged()
+    {
+        Set((LinkFacts.Starts, "1:a,2:b"));
+        await CreateAsync();
+        Set(("cleanup.policy", "compact"), (LinkFacts.Starts, "1:a,2:other"));
+        await UntilAsync(m => m.State == MirrorState.Diverged);
+
+        (await PromoteAsync(Promotion.Forced)).Warnings.ShouldContain(warning => warning.EndsWith("had diverged: 0."));
     }
 
     [Fact]

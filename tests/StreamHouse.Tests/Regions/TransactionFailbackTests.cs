@@ -28,11 +28,14 @@ public sealed class TransactionFailbackTests : MirrorRig
     }
 
     [Theory]
-    [InlineData("delete", "t.diverged")]
-    [InlineData("compact", null)]
-    public async Task Only_compaction_explains_a_gap_in_the_place_of_a_committed_record(string policy, string? branch)
+    [InlineData("delete", true, "t.diverged")]
+    [InlineData("compact", false, "t.diverged")]
+    [InlineData("compact", true, null)]
+    public async Task Only_compaction_after_a_takeover_explains_a_gap_in_the_place_of_a_committed_record(
+        string policy, bool isPlanned, string? branch)
     {
         await WriteAsync(policy);
+        await (isPlanned ? ClaimAsync() : Task.CompletedTask);
         Source.Show(0, 5, At(4));
 
         (await FailBackAsync()).Branch.ShouldBe(branch);

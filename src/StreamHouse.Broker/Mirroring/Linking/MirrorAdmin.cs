@@ -92,11 +92,12 @@ internal sealed class MirrorAdmin(
         }
         bool warns = promotion == Promotion.Forced && services.IsUpgraded();
         (string? warning, bool keepsUnread) = warns && services.Catalog.Find(topic) is { } found ? await overdue.JudgeAsync(found.Id, [], ct) : default;
+        string? divergence = warns ? await FindDivergenceAsync(topic, ct) : null;
         return await ChangeAsync(topic, mirror => Promote(topic, Warn(mirror), promotion), ct);
 
         StoredMirror Warn(StoredMirror mirror) => !warns || mirror.Phase == MirrorPhase.Promoted ? mirror : mirror with
         {
-            RecordWarnings = Warnings.Join([warning]),
+            RecordWarnings = Warnings.Join([divergence, warning]),
             KeepsUnread = keepsUnread,
             GroupWarnings = Warnings.Join([.. Warnings.Split(mirror.GroupWarnings), mirror.SyncProblem]),
         };
@@ -197,6 +198,14 @@ internal sealed class MirrorAdmin(
             mirror with { Phase = MirrorPhase.Promoted, IsForced = true, PromotedAt = services.Clock.GetUtcNow(), Waiting = null },
         _ => throw Invalid("A promotion is planned, forced or cancelled."),
     };
+
+    // A promoted mirror compares only the ends of the logs, and its partitions report nothing more.
+    private async Task<string?> FindDivergenceAsync(string topic, CancellationToken ct) => Warnings.Describe(
+        "The source has other records below the promotion, which only a failback counts as stray. These partitions had diverged",
+        [
+            .. (await DescribeAsync(topic, ct)).Mirrors.SelectMany(mirror => mirror.Partitions)
+                .Where(partition => partition.State == MirrorState.Diverged).Select(partition => $"{partition.Partition}"),
+        ]);
 
     private (MirrorRequest, IRemoteLog) Check(MirrorRequest request)
     {

@@ -17,8 +17,14 @@ internal sealed record MirrorSource(string ClusterId, RemoteTopic Topic, IReadOn
 
     public bool IsSealed => Settings?.GetValueOrDefault(TopicConfig.SealedName) == "true";
 
-    /// <summary>Whether a <see cref="ServerStarts"/> shows that the source or the local topic has come back from a copy.</summary>
-    public bool HasOtherStarts { get; init; }
+    /// <summary>Whether the topic is a mirror that is not promoted.</summary>
+    public bool IsMirror => Settings?.ContainsKey(LinkFacts.MirrorOf) == true && !Settings.ContainsKey(LinkFacts.PromotedOffsets);
+
+    /// <summary>Whether a <see cref="ServerStarts"/> or an epoch shows that the source or the local topic has come back from a copy.</summary>
+    public bool IsFromCopy { get; init; }
+
+    /// <summary>Whether only equal records prove a common history, so that one which the source has removed counts as lacking.</summary>
+    public bool NeedsRecords { get; init; }
 
     /// <summary>See <see cref="StoredMirror.Generation"/>. 0 if the topic has never been a mirror.</summary>
     public long Generation => FactText.ReadNumber(Settings, LinkFacts.Generation) ?? 0;
@@ -74,7 +80,7 @@ internal sealed record MirrorSource(string ClusterId, RemoteTopic Topic, IReadOn
         return cut;
     }
 
-    /// <summary>Finds the partitions in which the source does not show a record. A cleanup excuses that, unless <see cref="HasOtherStarts"/>.</summary>
+    /// <summary>Finds the partitions in which the source does not show a record. A cleanup excuses that, unless the history is in doubt.</summary>
     public async Task<List<int>> FindLackingAsync(
         IRemoteLog remote, LogProbe probe, IEnumerable<(int Partition, Fingerprint Print)> records, bool needsAnswers, CancellationToken ct)
     {
@@ -100,7 +106,7 @@ internal sealed record MirrorSource(string ClusterId, RemoteTopic Topic, IReadOn
         }
         return lacking;
 
-        bool IsLacking(Likeness found) => found == Likeness.Removed ? HasOtherStarts : found != Likeness.Same;
+        bool IsLacking(Likeness found) => found == Likeness.Removed ? IsFromCopy || NeedsRecords : found != Likeness.Same;
     }
 
     /// <exception cref="BrokerException">The source has no such topic.</exception>

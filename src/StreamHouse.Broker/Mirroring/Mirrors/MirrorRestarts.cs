@@ -53,7 +53,7 @@ internal sealed class MirrorRestarts(
         MirrorSource source = await MirrorSource.ReadAsync(
             remote, mirror.Source, ct, ifMissing: " The mirror may have the only copy. To keep it, run 'streamctl mirror promote --force'.");
         source.RequireAllPartitions();
-        source = source with { HasOtherStarts = ServerStarts.Contradicts(source.Settings?.GetValueOrDefault(LinkFacts.Starts), mirror.SourceStart) };
+        source = source with { IsFromCopy = ServerStarts.Contradicts(source.Settings?.GetValueOrDefault(LinkFacts.Starts), mirror.SourceStart) };
         MirrorRequest request = new(mirror.Link) { Groups = mirror.Groups, CopiesAcls = mirror.CopiesAcls, BytesPerSecond = mirror.BytesPerSecond };
         await RefuseReadersAsync(topic, ct);
 
@@ -87,13 +87,17 @@ internal sealed class MirrorRestarts(
             throw new BrokerException(BrokerErrorCode.InvalidRequest, obstacle);
         }
         source.RequireAllPartitions();
-        if (source.Settings!.GetValueOrDefault(LinkFacts.PromotedStart) is { } copiedStart)
-        {
-            source = source with { HasOtherStarts = ServerStarts.Contradicts(await services.ReadStartsAsync(ct), copiedStart) };
-        }
         Dictionary<long, long[]> promoted = FactText.ReadRows(source.Settings!, LinkFacts.PromotedOffsets, columns: 3);
         Dictionary<int, long> final = await SealAsync(topic, ct);
         await RefuseReadersAsync(topic, ct);
+        string? copiedStart = source.Settings!.GetValueOrDefault(LinkFacts.PromotedStart);
+        source = source with
+        {
+            IsFromCopy = ServerStarts.Contradicts(await services.ReadStartsAsync(ct), copiedStart) || await HasOtherEpochAsync(topic, final, promoted, ct),
+
+            // A snapshot of running servers has all their starts, and can repeat their epochs. But a takeover is stored after the last record.
+            NeedsRecords = !SealClaims.IsTakenOver(topic.Config, source.Topic.Id.ToString("D")),
+        };
         long[] starts = await source.ReadStartsAsync(remote, ct);
 
         // In place, the log starts would follow the source, and delete the last copy of records that a paused cleanup protects.
@@ -173,7 +177,7 @@ internal sealed class MirrorRestarts(
             {
                 // A marker after the last record decides about earlier ones, and two histories can differ in it alone.
                 bool endsWithGap = (last?.Offset + 1 ?? logs[partition].LogStartOffset) < logs[partition].HighWatermark;
-                bool isComparable = isRead && !(endsWithGap && source.HasOtherStarts);
+                bool isComparable = isRead && !(endsWithGap && source.IsFromCopy);
                 diverged.UnionWith(isComparable ? [] : [partition]);
                 records.AddRange(last is null ? [] : [(partition, last)]);
             }
@@ -239,21 +243,30 @@ internal sealed class MirrorRestarts(
         }
     }
 
-    // After a restore, a log can reach the same end with other records. Its last epoch tells.
     private async Task<bool> EndsAtPromotionAsync(
         TopicDescription topic, Dictionary<int, long> final, Dictionary<long, long[]> promoted, CancellationToken ct)
     {
         Invariant.Check(final.Count > 0, "A failback compares the final offsets of a sealed topic.", services.Loops.Latch);
+        return final.All(end => promoted.GetValueOrDefault(end.Key)?[1] == end.Value) && !await HasOtherEpochAsync(topic, final, promoted, ct);
+    }
+
+    // After a restore, a log can reach the offset of the promotion with other records. Its epoch there tells.
+    private async Task<bool> HasOtherEpochAsync(
+        TopicDescription topic, Dictionary<int, long> final, Dictionary<long, long[]> promoted, CancellationToken ct)
+    {
         foreach ((int partition, long end) in final)
         {
-            if (promoted.GetValueOrDefault(partition) is not [_, long offset, long epoch] || offset != end || (epoch >= 0 && epoch
-                != (await services.Metadata.ListLeaderEpochsAsync(new TopicPartition(topic.Id, partition), ct)).LastOrDefault(
-                    e => e.StartOffset < end).Epoch))
+            if (promoted.GetValueOrDefault(partition) is not [_, long offset, >= 0 and long epoch] || offset > end)
             {
-                return false;
+                continue;
+            }
+            IReadOnlyList<LeaderEpochRow> epochs = await services.Metadata.ListLeaderEpochsAsync(new TopicPartition(topic.Id, partition), ct);
+            if (epochs.LastOrDefault(e => e.StartOffset < offset).Epoch != epoch)
+            {
+                return true;
             }
         }
-        return true;
+        return false;
     }
 
     private async Task<TopicDescription> TurnAsync(TopicDescription present, StoredMirror mirror, Dictionary<int, long> final) =>
