@@ -79,8 +79,8 @@ internal sealed class KafkaLink : IRemoteLog, IDisposable
         }
     }
 
-    public Task<IReadOnlyDictionary<string, string>?> ReadSettingsAsync(string topic, CancellationToken ct) =>
-        AskAnyAsync(c => c.ReadSettingsAsync(topic, ct), ct);
+    public Task<IReadOnlyList<RemoteSettings>> ReadSettingsAsync(IReadOnlyList<string> topics, CancellationToken ct) =>
+        AskAnyAsync(c => c.ReadSettingsAsync(topics, ct), ct);
 
     public Task ChangeSettingAsync(string topic, string name, string? value, CancellationToken ct) => AskAnyAsync(
         async c =>

@@ -254,8 +254,17 @@ internal sealed partial class TopicAdmin(
     private async Task<TopicDescription> ChangeForUserAsync(TopicId id, Func<TopicConfig, TopicConfig> change, CancellationToken ct)
     {
         string? mirror = await IsMirror(id, ct) ? Require(id).Name : null;
-        return await ChangeConfigAsync(
-            id, stored => SealClaims.Merge(stored, mirror is null ? change(stored) : FollowedSettings.RequireSame(mirror, stored, change(stored))), ct);
+        return await ChangeConfigAsync(id, stored => mirror is null ? SealClaims.Merge(stored, change(stored)) : ChangeMirror(mirror, stored), ct);
+
+        // A late claim of the region that this topic now follows would seal it after its own promotion.
+        TopicConfig ChangeMirror(string name, TopicConfig stored)
+        {
+            TopicConfig asked = FollowedSettings.RequireSame(name, stored, change(stored));
+            TopicConfig merged = SealClaims.Merge(stored, asked);
+            return merged.IsSealed && !asked.IsSealed
+                ? throw new BrokerException(BrokerErrorCode.InvalidConfig, $"'{name}' is a mirror, so no other mirror can seal it.")
+                : merged;
+        }
     }
 
     private Task<TopicDescription> ChangeConfigAsync(TopicId id, Func<TopicConfig, TopicConfig> change, CancellationToken ct) => AnswerAsync(

@@ -12,20 +12,23 @@ internal static class AdminQuestions
     private const sbyte TopicResource = 2, Any = 1, Set = 0, Reset = 1;
 
     /// <summary>See <see cref="IRemoteLog.ReadSettingsAsync"/>.</summary>
-    public static async Task<IReadOnlyDictionary<string, string>?> ReadSettingsAsync(
-        this SourceConnection connection, string topic, CancellationToken ct)
+    public static async Task<IReadOnlyList<RemoteSettings>> ReadSettingsAsync(
+        this SourceConnection connection, IReadOnlyList<string> topics, CancellationToken ct)
     {
         if (connection.Versions.Find(ApiKey.DescribeConfigs) is null)
         {
-            return null;
+            return new RemoteSettings[topics.Count];
         }
-        DescribeConfigsResponse response = await connection.CallAsync<DescribeConfigsRequest, DescribeConfigsResponse>(
-            new() { Resources = [new() { ResourceType = TopicResource, ResourceName = topic }] }, ct);
-        DescribeConfigsResponse.Result result = response.Results is [var only] && only.ResourceName == topic ? only : throw OtherTopic(connection);
-        return result.ErrorCode != KafkaErrorCode.None
-            ? throw connection.Refusal(result.ErrorCode, result.ErrorMessage)
-            : result.Configs.Where(static s => s.Value is not null).DistinctBy(static s => s.Name)
-                .ToDictionary(static s => s.Name, static s => s.Value!);
+        DescribeConfigsRequest request = new()
+        {
+            Resources = [.. topics.Select(static t => new DescribeConfigsRequest.Resource { ResourceType = TopicResource, ResourceName = t })],
+        };
+        DescribeConfigsResponse response = await connection.CallAsync<DescribeConfigsRequest, DescribeConfigsResponse>(request, ct);
+
+        // Kafka puts the topics that it refuses last.
+        ILookup<string, DescribeConfigsResponse.Result> results = response.Results.ToLookup(static result => result.ResourceName);
+        bool isComplete = response.Results.Length == topics.Count && topics.All(results.Contains);
+        return isComplete ? [.. topics.Select(topic => SettingsOf(connection, results[topic].First()))] : throw OtherTopic(connection);
     }
 
     /// <summary>See <see cref="IRemoteLog.ChangeSettingAsync"/>.</summary>
@@ -68,6 +71,12 @@ internal static class AdminQuestions
             _ => throw connection.Refusal(response.ErrorCode, response.ErrorMessage),
         };
     }
+
+    private static RemoteSettings SettingsOf(SourceConnection connection, DescribeConfigsResponse.Result result) =>
+        result.ErrorCode != KafkaErrorCode.None
+            ? new RemoteSettings(null, connection.Refusal(result.ErrorCode, result.ErrorMessage).Message)
+            : new RemoteSettings(result.Configs.Where(static s => s.Value is not null).DistinctBy(static s => s.Name)
+                .ToDictionary(static s => s.Name, static s => s.Value!));
 
     private static LinkException OtherTopic(SourceConnection connection) => connection.Channel.Nonsense("It is about another topic.");
 }

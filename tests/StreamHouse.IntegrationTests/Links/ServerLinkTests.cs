@@ -67,6 +67,7 @@ public sealed class ServerLinkTests : FolderTest
         (await link.ReadSettingsAsync("orders", Ct))!["retention.ms"].ShouldNotBe("123456");
         await FailsAsync(link.ChangeSettingAsync("orders", "no.such", "1", Ct), "INVALID_CONFIG");
         await FailsAsync(link.ReadSettingsAsync("missing", Ct), "no such topic");
+        (await link.ReadSettingsAsync(["missing", "orders"], Ct)).Select(settings => settings.Values is not null).ShouldBe([false, true]);
         await FailsAsync(link.ReadEndsAsync([new("orders", 2)], Ct), "no such topic or partition");
 
         await link.CommitAsync("billing", [new(Partitions[1], 7, "note")], Ct);

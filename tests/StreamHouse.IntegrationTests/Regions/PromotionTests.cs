@@ -112,6 +112,37 @@ public sealed class PromotionTests
     }
 
     [Fact]
+    public async Task Restore_keeps_the_present_seal_and_not_that_of_its_checkpoint()
+    {
+        await using RegionRig rig = await RegionRig.StartMirroredAsync();
+        (Region east, Region west) = rig;
+        string open = (await east.RunAsync("checkpoint create --output template={{takenAt}}")).Output.Trim();
+        await west.RunAsync("mirror promote orders");
+
+        await east.RunAsync($"topic restore orders --at {open} --yes");
+
+        await east.RunAsync("produce orders no", 1);
+        string closed = (await east.RunAsync("checkpoint create --output template={{takenAt}}")).Output.Trim();
+        await east.RunAsync("topic alter orders --config streamhouse.sealed=false");
+        await east.RunAsync($"topic restore orders --at {closed} --yes");
+        await east.RunAsync("produce orders yes");
+    }
+
+    [Fact]
+    public async Task Undelete_keeps_the_seal_although_an_open_topic_has_taken_the_name()
+    {
+        await using RegionRig rig = await RegionRig.StartMirroredAsync();
+        (Region east, Region west) = rig;
+        await west.RunAsync("mirror promote orders");
+        await east.RunAsync("topic delete orders --yes");
+        await east.CreateAsync("orders");
+
+        await east.RunAsync("topic undelete orders --replace");
+
+        await east.RunAsync("produce orders no", 1);
+    }
+
+    [Fact]
     public async Task Only_a_forced_promotion_ends_without_the_source()
     {
         await using RegionRig rig = await RegionRig.StartMirroredAsync();

@@ -39,11 +39,19 @@ internal sealed class SimRemoteLog(SimNetwork network, SimProcess process, SimRe
                 : -1;
     }
 
-    public Task<IReadOnlyDictionary<string, string>?> ReadSettingsAsync(string topic, CancellationToken ct) =>
-        Any().CallAsync<IReadOnlyDictionary<string, string>?>(
-            async b => Require(b, topic) is var found
-                ? found.Config.Effective().Concat(await b.Mirrors.ReadFactsAsync(found, isForLink: true, default)).ToDictionary()
-                : null,
+    public Task<IReadOnlyList<RemoteSettings>> ReadSettingsAsync(IReadOnlyList<string> topics, CancellationToken ct) =>
+        Any().CallAsync<IReadOnlyList<RemoteSettings>>(
+            async b =>
+            {
+                List<RemoteSettings> all = [];
+                foreach (string topic in topics)
+                {
+                    all.Add(b.Topics.Find(topic) is { } found
+                        ? new(found.Config.Effective().Concat(await b.Mirrors.ReadFactsAsync(found, isForLink: true, default)).ToDictionary())
+                        : new(null, $"There is no topic '{topic}'."));
+                }
+                return all;
+            },
             ct);
 
     public Task ChangeSettingAsync(string topic, string name, string? value, CancellationToken ct) => Any().CallAsync(

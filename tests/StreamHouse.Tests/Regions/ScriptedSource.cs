@@ -35,6 +35,9 @@ internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
     /// <summary>The partitions of each request for ends.</summary>
     public ConcurrentQueue<IReadOnlyList<RemotePartition>> AskedEnds { get; } = [];
 
+    /// <summary>The topics of each request for settings.</summary>
+    public ConcurrentQueue<IReadOnlyList<string>> AskedSettings { get; } = [];
+
     /// <summary>Offsets in partition 0. A group without any is asked of <see cref="ReadCommit"/>, if it is one of <see cref="Groups"/>.</summary>
     public ConcurrentDictionary<(string Group, string Topic), long> Commits { get; } = [];
 
@@ -80,8 +83,13 @@ internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
         return Task.FromResult<IReadOnlyList<long>>([.. partitions.Select(p => _log.End + (p.Topic == Held ? 1 : 0))]);
     }
 
-    public Task<IReadOnlyDictionary<string, string>?> ReadSettingsAsync(string topic, CancellationToken ct) =>
-        RefusesSettings ? throw new LinkException("It is busy.") : Task.FromResult(Settings);
+    public Task<IReadOnlyList<RemoteSettings>> ReadSettingsAsync(IReadOnlyList<string> topics, CancellationToken ct)
+    {
+        AskedSettings.Enqueue(topics);
+        return RefusesSettings
+            ? throw new LinkException("It is busy.")
+            : Task.FromResult<IReadOnlyList<RemoteSettings>>([.. topics.Select(_ => new RemoteSettings(Settings))]);
+    }
 
     public Task ChangeSettingAsync(string topic, string name, string? value, CancellationToken ct)
     {

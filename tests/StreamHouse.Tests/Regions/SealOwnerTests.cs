@@ -69,6 +69,52 @@ public sealed class SealOwnerTests : MirrorRig
         _config.IsSealed.ShouldBeTrue();
     }
 
+    [Fact]
+    public async Task Promoted_mirror_seals_a_source_again_that_has_come_back_from_a_copy()
+    {
+        TopicConfig copy = _config;
+        await StartAsync();
+        Finish();
+        await PromoteAsync();
+        SealClaims.IsTakenOver(_config, $"{Topic.Id}").ShouldBeTrue();
+
+        lock (_lock)
+        {
+            _config = copy;
+            Finish();
+        }
+
+        await Eventually.TrueAsync(() => _config.IsSealed);
+        SealClaims.IsTakenOver(_config, $"{Topic.Id}").ShouldBeFalse("A renewed seal proves nothing about the records.");
+    }
+
+    [Theory]
+    [InlineData(Promotion.Planned)]
+    [InlineData(Promotion.Forced)]
+    public async Task Promoted_mirror_leaves_a_source_open_that_an_operator_wants_open(Promotion promotion)
+    {
+        await StartAsync();
+        Finish();
+        await PromoteAsync(promotion);
+
+        Apply(TopicConfig.SealedName, null);
+        int rounds = Source.AskedSettings.Count;
+
+        await Eventually.TrueAsync(() => Source.AskedSettings.Count >= rounds + 3);
+        _config.IsSealed.ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task Mirror_refuses_a_claim_on_its_own_seal()
+    {
+        await CreateAsync();
+
+        Task claim = Rig.Broker.TopicAdmin.ChangeConfigAsync(Topic.Id, [new(SealClaims.Name, TopicConfigOperation.Set, "other:4")], Ct);
+
+        (await claim.ShouldThrowAsync<BrokerException>()).Message.ShouldContain("is a mirror");
+        Topic.Config.IsSealed.ShouldBeFalse();
+    }
+
     private Task StartAsync()
     {
         Source.Change = Apply;

@@ -7,6 +7,16 @@ namespace StreamHouse.Tests.Regions;
 public sealed class StaleFactsTests : MirrorRig
 {
     [Fact]
+    public async Task Link_asks_for_the_settings_of_all_its_mirrors_at_once()
+    {
+        await CreateAsync("t");
+        await CreateAsync("u");
+        await CreateAsync("v");
+
+        await Eventually.TrueAsync(() => Source.AskedSettings.Any(topics => topics.Order().SequenceEqual(["t", "u", "v"])));
+    }
+
+    [Fact]
     public async Task No_mirror_is_created_from_them()
     {
         Set((LinkFacts.Partitions, "1"));

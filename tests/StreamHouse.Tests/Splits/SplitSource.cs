@@ -24,9 +24,11 @@ internal sealed class SplitSource(long splitOffset) : IRemoteLog, IRemoteBroker
     public Task<IReadOnlyList<long>> ReadEndsAsync(IReadOnlyList<RemotePartition> partitions, CancellationToken ct) =>
         Task.FromResult<IReadOnlyList<long>>([.. partitions.Select(p => EndOf(LogOf(p)))]);
 
-    public Task<IReadOnlyDictionary<string, string>?> ReadSettingsAsync(string topic, CancellationToken ct) =>
-        Task.FromResult<IReadOnlyDictionary<string, string>?>(
-            new Dictionary<string, string> { [TopicConfig.PartitionerName] = "murmur2", [LinkFacts.SplitOffsets] = $"1:{splitOffset}" });
+    public Task<IReadOnlyList<RemoteSettings>> ReadSettingsAsync(IReadOnlyList<string> topics, CancellationToken ct)
+    {
+        Dictionary<string, string> settings = new() { [TopicConfig.PartitionerName] = "murmur2", [LinkFacts.SplitOffsets] = $"1:{splitOffset}" };
+        return Task.FromResult<IReadOnlyList<RemoteSettings>>([.. topics.Select(_ => new RemoteSettings(settings))]);
+    }
 
     public Task ChangeSettingAsync(string topic, string name, string? value, CancellationToken ct) => throw new LinkException("It has no settings.");
 

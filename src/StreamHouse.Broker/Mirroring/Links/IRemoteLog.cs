@@ -23,8 +23,8 @@ public interface IRemoteLog
     /// <summary>Asks the leaders for the high watermarks of partitions, in the same order. It fails if one is unknown.</summary>
     Task<IReadOnlyList<long>> ReadEndsAsync(IReadOnlyList<RemotePartition> partitions, CancellationToken ct);
 
-    /// <summary>Reads all settings of a topic with their values in force. Null if the source lacks the API.</summary>
-    Task<IReadOnlyDictionary<string, string>?> ReadSettingsAsync(string topic, CancellationToken ct);
+    /// <summary>Reads the settings of some distinct topics with one request. The results have the same order.</summary>
+    Task<IReadOnlyList<RemoteSettings>> ReadSettingsAsync(IReadOnlyList<string> topics, CancellationToken ct);
 
     /// <summary>Sets one setting of a topic. Null resets it.</summary>
     Task ChangeSettingAsync(string topic, string name, string? value, CancellationToken ct);
@@ -51,6 +51,14 @@ public interface IRemoteLog
 
     /// <summary>See <see cref="IMirrors.ReadSourceAclsAsync"/>.</summary>
     Task<IReadOnlyList<SourceAcl>?> ReadAclsAsync(CancellationToken ct);
+}
+
+/// <summary>Shorter forms of the questions to a source.</summary>
+public static class RemoteLogExtensions
+{
+    /// <summary>Reads all settings of a topic with their values in force. Null if the source lacks the API.</summary>
+    public static async Task<IReadOnlyDictionary<string, string>?> ReadSettingsAsync(this IRemoteLog remote, string topic, CancellationToken ct) =>
+        (await remote.ReadSettingsAsync([topic], ct))[0].Require();
 }
 
 /// <summary>

@@ -18,6 +18,16 @@ public sealed record RemoteTopic(string Name, Guid Id, IReadOnlyList<RemoteLeade
     public bool IsMissing { get; init; }
 }
 
+/// <summary>The settings of a topic of a source.</summary>
+/// <param name="Values">All values in force. Null if the source lacks the API, or has refused.</param>
+/// <param name="Problem">Why the source has refused, as a sentence.</param>
+public readonly record struct RemoteSettings(IReadOnlyDictionary<string, string>? Values, string? Problem = null)
+{
+    /// <summary>Returns the values.</summary>
+    /// <exception cref="LinkException">The source has refused.</exception>
+    public IReadOnlyDictionary<string, string>? Require() => Problem is null ? Values : throw new LinkException(Problem);
+}
+
 /// <summary>The leader of a partition. Both numbers are -1 if they are unknown.</summary>
 public readonly record struct RemoteLeader(int Broker, int Epoch);
 

@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Mirroring.Following;
+using StreamHouse.Broker.Mirroring.Links;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts.Topics;
 

@@ -48,6 +48,29 @@ internal sealed class SourceSeal(LinkServices services, IRemoteLog remote)
         await (mirror.HasClaim ? ClaimAsync(mirror, SealStep.Release, ct) : remote.ChangeSettingAsync(mirror.Source, TopicConfig.SealedName, null, ct));
     }
 
+    /// <summary>
+    /// Seals the source of a planned promotion again if it has come back from a copy without the claim. An operator who removes the seal releases
+    /// the claim, and that stays so. It asks only for a hold, because a takeover proves to a failback that the source has the mirror's history.
+    /// </summary>
+    public async Task RenewAsync(StoredMirror mirror, MirrorSource source, CancellationToken ct)
+    {
+        Invariant.Check(mirror.Phase == MirrorPhase.Promoted, "Only a promoted mirror renews a seal.", services.Loops.Latch);
+        bool hadTakenOver = mirror is { IsForced: false, HasClaim: true };
+        bool takesClaims = source.Settings?.ContainsKey(SealClaims.Name) == true && !source.IsMirror;
+        if (!hadTakenOver || !takesClaims || TurnAt(source, mirror) >= SealClaims.TurnOf(mirror.Attempt, SealStep.Hold))
+        {
+            return;
+        }
+        try
+        {
+            await ClaimAsync(mirror, SealStep.Hold, ct);
+        }
+        catch (LinkException)
+        {
+            // The next round asks again. The stray offsets show what the source takes meanwhile.
+        }
+    }
+
     private static long TurnAt(MirrorSource source, StoredMirror mirror) =>
         SealClaims.Find(source.Settings!.GetValueOrDefault(SealClaims.Name, ""), source.IsSealed, mirror.Topic.ToString());
 

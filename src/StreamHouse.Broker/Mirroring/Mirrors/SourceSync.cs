@@ -17,6 +17,11 @@ internal sealed class SourceSync(
 {
     private const int TopicsAtOnce = 16;
 
+    // The schemas of so many masked topics still fit into a response.
+    private const int TopicsPerRequest = 64;
+
+    private readonly SourceSeal _seal = new(services, remote);
+
     /// <summary>Looks at the source once.</summary>
     /// <param name="mirrors">The link's mirrors. Null if another process is the steward.</param>
     /// <param name="ct">Cancels the call.</param>
@@ -50,9 +55,50 @@ internal sealed class SourceSync(
         await groups.NoteStallsAsync(cluster, ct);
         await rounds.ReadAsync(ct);
         ILookup<string, RemoteTopic> described = cluster.Topics.ToLookup(t => t.Name);
-        foreach (StoredMirror[] some in watched.Chunk(TopicsAtOnce))
+        foreach (StoredMirror[] some in watched.Chunk(TopicsPerRequest))
         {
-            await TaskWaits.AllAsync(some.Select(m => FollowAsync(m, cluster.ClusterId, described[m.Source].FirstOrDefault(), ct)));
+            await FollowAsync(Array.ConvertAll(some, m => new Look(m, cluster.ClusterId, described[m.Source].FirstOrDefault())), ct);
+        }
+    }
+
+    private async Task FollowAsync(Look[] looks, CancellationToken ct)
+    {
+        // The facts come after the ends. After a failback, the source's ends grow by this topic's own records.
+        foreach (Look[] some in looks.Where(look => look is { Mirror.Phase: MirrorPhase.Promoted, HasSource: true }).Chunk(TopicsAtOnce))
+        {
+            await TaskWaits.AllAsync(some.Select(look => ReadEndsAsync(look, ct)));
+        }
+        string[] names = [.. looks.Where(look => look.HasSource).Select(look => look.Mirror.Source).Distinct()];
+        Dictionary<string, RemoteSettings> settings = names.Zip(await ReadSettingsAsync(names, ct)).ToDictionary();
+        foreach (Look[] some in looks.Chunk(TopicsAtOnce))
+        {
+            await TaskWaits.AllAsync(some.Select(look => FollowAsync(look, settings.GetValueOrDefault(look.Mirror.Source), ct)));
+        }
+    }
+
+    private async Task<bool> ReadEndsAsync(Look look, CancellationToken ct)
+    {
+        try
+        {
+            look.Ends = await remote.ReadEndsAsync([.. look.Topic!.Leaders.Select((_, p) => new RemotePartition(look.Mirror.Source, p))], ct);
+            return true;
+        }
+        catch (LinkException)
+        {
+            // The row keeps the last known ends.
+            return false;
+        }
+    }
+
+    private async Task<IReadOnlyList<RemoteSettings>> ReadSettingsAsync(string[] names, CancellationToken ct)
+    {
+        try
+        {
+            return names.Length == 0 ? [] : await remote.ReadSettingsAsync(names, ct);
+        }
+        catch (LinkException e)
+        {
+            return [.. names.Select(_ => new RemoteSettings(null, e.Message))];
         }
     }
 
@@ -74,13 +120,13 @@ internal sealed class SourceSync(
         }
     }
 
-    private async Task<bool> FollowAsync(StoredMirror mirror, string clusterId, RemoteTopic? topic, CancellationToken ct)
+    private async Task<bool> FollowAsync(Look look, RemoteSettings settings, CancellationToken ct)
     {
+        StoredMirror mirror = look.Mirror;
         Func<StoredMirror, StoredMirror> change;
         try
         {
-            change = mirror.Phase == MirrorPhase.Promoted ? await WatchAsync(mirror, clusterId, topic, ct)
-                : await CopyAsync(mirror, clusterId, topic, ct);
+            change = mirror.Phase == MirrorPhase.Promoted ? await WatchAsync(look, settings, ct) : await CopyAsync(look, settings, ct);
         }
         catch (Exception e) when (e is LinkException or BrokerException)
         {
@@ -92,8 +138,9 @@ internal sealed class SourceSync(
         return true;
     }
 
-    private async Task<Func<StoredMirror, StoredMirror>> CopyAsync(StoredMirror mirror, string clusterId, RemoteTopic? topic, CancellationToken ct)
+    private async Task<Func<StoredMirror, StoredMirror>> CopyAsync(Look look, RemoteSettings answer, CancellationToken ct)
     {
+        (StoredMirror mirror, string clusterId, RemoteTopic? topic) = look;
         if (topic is not { Problem: null })
         {
             return static row => row;
@@ -102,7 +149,7 @@ internal sealed class SourceSync(
         {
             return row => isFinal ? row with { Divergence = other } : row;
         }
-        IReadOnlyDictionary<string, string>? settings = await remote.ReadSettingsAsync(mirror.Source, ct);
+        IReadOnlyDictionary<string, string>? settings = answer.Require();
         await SourceStarts.FollowAsync(services, mirror, settings, ct);
 
         // The splits come first. A group could read a child too early if the mirror had it as an ordinary partition.
@@ -130,8 +177,9 @@ internal sealed class SourceSync(
             ? present with { Partitions = partitions }
             : present;
 
-    private async Task<Func<StoredMirror, StoredMirror>> WatchAsync(StoredMirror mirror, string clusterId, RemoteTopic? topic, CancellationToken ct)
+    private async Task<Func<StoredMirror, StoredMirror>> WatchAsync(Look look, RemoteSettings settings, CancellationToken ct)
     {
+        (StoredMirror mirror, string clusterId, RemoteTopic? topic) = look;
         if (topic is null or { IsMissing: false, Problem: not null })
         {
             return static row => row;
@@ -142,12 +190,21 @@ internal sealed class SourceSync(
             await PassedTopics.NoteEndAsync(services, mirror, ct);
             return static row => row with { IsRetired = true };
         }
-        IReadOnlyList<long> ends = await remote.ReadEndsAsync([.. topic.Leaders.Select((_, p) => new RemotePartition(topic.Name, p))], ct);
+        MirrorSource source = new(clusterId, topic, settings.Require());
+        if (source.IsMirrorOf(mirror.Topic) && source.Generation > mirror.Generation)
+        {
+            return static row => row with { IsRetired = true };
+        }
+        await _seal.RenewAsync(mirror, source, ct);
+        return row => look.Ends is not { } ends || row.SourceEnds?.SequenceEqual(ends) == true ? row : row with { SourceEnds = ends };
+    }
 
-        // The facts come second. After a failback, the source's ends grow by this topic's own records.
-        MirrorSource source = new(clusterId, topic, await remote.ReadSettingsAsync(mirror.Source, ct));
-        return row => source.IsMirrorOf(mirror.Topic) && source.Generation > mirror.Generation ? row with { IsRetired = true }
-            : row.SourceEnds?.SequenceEqual(ends) == true ? row
-            : row with { SourceEnds = ends };
+    /// <summary>A mirror, and what the source has said about its topic in this round.</summary>
+    private sealed record Look(StoredMirror Mirror, string ClusterId, RemoteTopic? Topic)
+    {
+        public bool HasSource => Topic is { Problem: null } && HistoryCheck.Compare(Mirror, ClusterId, Topic.Id, out _) is null;
+
+        /// <summary>The source's high watermarks. Only a promoted mirror asks for them.</summary>
+        public IReadOnlyList<long>? Ends { get; set; }
     }
 }

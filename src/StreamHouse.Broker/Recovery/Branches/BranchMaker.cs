@@ -73,11 +73,16 @@ internal sealed class BranchMaker(
         {
             CheckpointIndex index = await services.Files.ReadIndexAsync(checkpoint.Name, ct);
             using ITopicRows rows = await _sources.LoadAsync(checkpoint, index, request.Source, deleted, ct);
+
+            // The seal says which region takes writes now. The checkpoint's may be from before a failover. But a topic that a producer has
+            // created in the place of a deleted one knows nothing about that.
+            bool knowsSeal = replaced is not null && (replaced.Id == rows.Topic.Id || replaced.Config.IsSealed);
+            TopicConfig config = knowsSeal ? SealClaims.Carry(replaced!.Config, rows.Topic.Config) : rows.Topic.Config;
             TopicDescription topic = rows.Topic with
             {
                 Id = id,
                 Name = request.Name,
-                Config = rows.Topic.Config.With(TopicConfig.CleanupPausedName, "true"),
+                Config = config.With(TopicConfig.CleanupPausedName, "true"),
                 CreatedAt = services.Clock.GetUtcNow(),
             };
             Invariant.Check(
@@ -113,6 +118,7 @@ internal sealed class BranchMaker(
             async Task FinishAsync()
             {
                 await RefuseReadersAsync(request, ct);
+                RequireSameSeal(replaced);
                 await topics.FinishBranchAsync(topic, replaced, factor, CancellationToken.None);
             }
         }
@@ -125,6 +131,14 @@ internal sealed class BranchMaker(
             : services.Tails.UploadLastAsync(topic, TailWaitMax, delete);
 
     private static string Unqualified(string group) => GroupName.HasPrefix(group) ? group[(group.IndexOf(GroupName.Separator, 1) + 1)..] : group;
+
+    private void RequireSameSeal(TopicDescription? replaced)
+    {
+        if (replaced is not null && catalog.Find(replaced.Id) is { } present && present.Config.IsSealed != replaced.Config.IsSealed)
+        {
+            throw new BrokerException(BrokerErrorCode.InvalidRequest, $"'{replaced.Name}' has just been sealed or unsealed. Run the command again.");
+        }
+    }
 
     private async Task CopyAsync(TopicDescription topic, ITopicRows rows, string[] groups, CancellationToken ct)
     {
