@@ -8,6 +8,8 @@ using StreamHouse.Broker.Quorum.Replicas;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Schemas;
 
@@ -51,11 +53,14 @@ public sealed record BrokerPorts(
     /// <summary>Checks the records of topics that demand schemas. Without it, those settings have no effect.</summary>
     public IPayloadCheck? Payloads { get; init; }
 
-    /// <summary>Whether the second topic hides all that the first one masks, so that dead letters may copy records. Null without masks.</summary>
-    public Func<string, string, Task<bool>>? MayCopyRecords { get; init; }
+    /// <summary>Keeps masks in force for dead letters. Null if this server has no masks.</summary>
+    public ILetterMasks? LetterMasks { get; init; }
 
     /// <summary>Copies the schemas of the links' sources. Without it, a promotion waits for no schema.</summary>
     public ILinkedSchemas? LinkedSchemas { get; init; }
+
+    /// <summary>Copies the masks of the links' sources. Null if this server has no masks.</summary>
+    public ILinkedMasks? LinkedMasks { get; init; }
 
     /// <summary>Makes spans. Null if traces are off.</summary>
     public ITracer? Tracer { get; init; }

@@ -8,6 +8,9 @@ public static class DeadLetterHeaders
     /// <summary>The topic of the record.</summary>
     public const string Topic = Prefix + "topic";
 
+    /// <summary>If the record was a dead letter of other topics already, those topics, with commas between them. Their masks stay in force.</summary>
+    public const string EarlierTopics = Prefix + "earlier-topics";
+
     /// <summary>Its partition.</summary>
     public const string Partition = Prefix + "partition";
 

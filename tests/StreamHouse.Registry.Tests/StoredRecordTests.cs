@@ -35,6 +35,23 @@ public sealed class StoredRecordTests
     }
 
     [Fact]
+    public async Task Dead_letter_is_decoded_and_masked_like_its_origin_and_cannot_be_tried()
+    {
+        await using Rig rig = await Rig.StartAsync();
+        await rig.CreateTopicAsync("t");
+        await rig.CreateTopicAsync("dead");
+        int id = await rig.Rest.RegisterAsync("t-value", Order);
+        await rig.Client.Records.SetMasksAsync("t", new() { Paths = ["$.city"] });
+        await using Producer producer = rig.Client.CreateProducer();
+
+        await producer.SendAsync("dead", default, Rig.Framed(id, [2, 8, .. "Oslo"u8]), [new(DeadLetterHeaders.Topic, "t"u8.ToArray())]);
+
+        TextOf((await SearchAsync(rig, new("dead")))[0]).ShouldBe("""{"n":1,"city":"***"}""");
+        Task trial = rig.Client.Schemas.TryAsync("dead", new(SchemaType.Avro, Order));
+        (await Should.ThrowAsync<StreamHouseException>(trial)).Message.ShouldContain("'t' has masks");
+    }
+
+    [Fact]
     public async Task Narrower_number_gets_a_warning_also_at_the_level_NONE_and_its_trial_names_the_record()
     {
         await using Rig rig = await Rig.StartAsync();

@@ -26,6 +26,10 @@ internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock, s
     /// <summary>The last view.</summary>
     public ClusterView View => _view;
 
+    /// <summary>Whether a server runs a version before 0.7.</summary>
+    public bool HasOlderServers =>
+        View.Nodes.Any(static n => Version.TryParse(n.Session.Version, out Version? version) && version is { Major: 0, Minor: < 7 });
+
     /// <summary>The agent group that the view shows.</summary>
     public AgentGroupScope Scope { get; } = new(agentGroup);
 

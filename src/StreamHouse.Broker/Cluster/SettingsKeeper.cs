@@ -23,10 +23,6 @@ internal sealed class SettingsKeeper(ISettingStore store, ClusterFollower? clust
     /// <summary>The settings as last read.</summary>
     public ClusterSettings Current => cluster?.View.Settings ?? _own;
 
-    // Before version 0.7, a server knows only Kafka's defaults of queues.
-    private bool HasOlderServers => cluster is not null
-        && cluster.View.Nodes.Any(static n => Version.TryParse(n.Session.Version, out Version? version) && version is { Major: 0, Minor: < 7 });
-
     /// <summary>Reads the settings.</summary>
     public async Task ReadAsync(CancellationToken ct)
     {
@@ -65,7 +61,7 @@ internal sealed class SettingsKeeper(ISettingStore store, ClusterFollower? clust
         try
         {
             GroupSettings present = Current.Groups;
-            Dictionary<string, string?> all = QueueDefaults.Complete(group, present.RowsOf(group), changes, HasOlderServers);
+            Dictionary<string, string?> all = QueueDefaults.Complete(group, present.RowsOf(group), changes, cluster?.HasOlderServers == true);
             RequireRoom(present, group, all);
             Dictionary<string, string?> rows = GroupSettings.ToRows(group, all);
             await store.ChangeSettingsAsync(cluster?.Scope.Qualify(rows) ?? rows, ct);

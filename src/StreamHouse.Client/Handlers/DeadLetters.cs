@@ -10,7 +10,7 @@ namespace StreamHouse.Client.Handlers;
 internal sealed class DeadLetters(StreamHouseClient client, string source, string group, string? name) : IAsyncDisposable
 {
     private const string Suffix = ".dead-letters";
-    private const int NameCharsMax = 249, HeadersBytesMax = 64 << 10;
+    private const int NameCharsMax = 249, EarlierTopicsMax = 16, HeadersBytesMax = 64 << 10;
 
     // The application's own producer may have a transactional id, or weaker acknowledgements.
     private readonly Producer _producer = client.CreateProducer(new ProducerOptions { Compression = CompressionCodec.Zstd });
@@ -29,6 +29,7 @@ internal sealed class DeadLetters(StreamHouseClient client, string source, strin
             Header(DeadLetterHeaders.Topic, record.Topic), Header(DeadLetterHeaders.Partition, record.Partition),
             Header(DeadLetterHeaders.Offset, record.Offset), Header(DeadLetterHeaders.Timestamp, record.TimestampMs),
             Header(DeadLetterHeaders.Group, group), Header(DeadLetterHeaders.Attempts, attempts), Header(DeadLetterHeaders.Error, cause),
+            .. NameEarlierTopics(record),
             .. record.Headers.Where(header => !header.Key.StartsWith(DeadLetterHeaders.Prefix, StringComparison.Ordinal)),
         ];
         try
@@ -43,6 +44,19 @@ internal sealed class DeadLetters(StreamHouseClient client, string source, strin
     }
 
     public ValueTask DisposeAsync() => _producer.DisposeAsync();
+
+    // The new headers replace those that name the origin, by which the server chooses the masks.
+    private static RecordHeader[] NameEarlierTopics(ConsumedRecord record)
+    {
+        string[] earlier =
+        [
+            .. record.Headers.Where(header => header.Key is DeadLetterHeaders.Topic or DeadLetterHeaders.EarlierTopics)
+                .SelectMany(header => (header.ValueText ?? "").Split(','))
+                .Where(topic => topic.Length is > 0 and <= NameCharsMax && topic != record.Topic)
+                .Distinct().TakeLast(EarlierTopicsMax),
+        ];
+        return earlier.Length == 0 ? [] : [Header(DeadLetterHeaders.EarlierTopics, string.Join(',', earlier))];
+    }
 
     private static RecordHeader Header(string name, IConvertible value) =>
         new(name, Encoding.UTF8.GetBytes(value.ToString(CultureInfo.InvariantCulture)));

@@ -35,6 +35,9 @@ public static class LinkFacts
     /// <summary>Of every topic: the number of partitions that the responding server knows.</summary>
     public const string Partitions = "streamhouse.partitions";
 
+    /// <summary>Of every topic that the link may read: its masks and their schema. Empty without masks.</summary>
+    public const string Masks = "streamhouse.masks";
+
     /// <summary>Of a split topic: <c>child:offset</c> for each added partition. The offset is -1 while the child is closed.</summary>
     public const string SplitOffsets = "streamhouse.split.offsets";
 

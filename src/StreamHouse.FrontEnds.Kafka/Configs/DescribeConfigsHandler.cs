@@ -5,6 +5,7 @@ using StreamHouse.FrontEnds.Kafka.Metadata;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Services.Security.Copying;
+using StreamHouse.Services.Security.Rights;
 
 namespace StreamHouse.FrontEnds.Kafka.Configs;
 
@@ -43,6 +44,11 @@ internal sealed class DescribeConfigsHandler(IBroker broker, KafkaOptions option
         {
             // Another server may just have changed them, and a promotion reads them for the last time.
             await broker.Cluster.ReadAsync(isFresh: true);
+        }
+        else if (call.ClientId == LinkFacts.ClientId)
+        {
+            // Another server may have just stored masks, and a new mirror must not show its first records without them.
+            await call.Caller.Access.Rules.PollAsync(call.Client.Closed);
         }
         List<DescribeConfigsResponse.Result> results = [];
         HashSet<(sbyte, string)> described = [];
@@ -98,7 +104,12 @@ internal sealed class DescribeConfigsHandler(IBroker broker, KafkaOptions option
 
         // Java's client refuses a longer string in every version.
         int charsMax = call is { ClientId: LinkFacts.ClientId, Version: >= 4 } ? int.MaxValue : short.MaxValue;
-        IReadOnlyDictionary<string, string> facts = await mirrors.ReadFactsAsync(topic, call.ClientId == LinkFacts.ClientId, call.Client.Closed);
+        bool isForLink = call.ClientId == LinkFacts.ClientId;
+        Dictionary<string, string> facts = new(await mirrors.ReadFactsAsync(topic, isForLink, call.Client.Closed));
+        if (isForLink && call.Caller.May(RightTo.DescribeRecordRules, topic.Name))
+        {
+            facts[LinkFacts.Masks] = MaskFact.Format(call.Caller.Access.Rules.Current, topic);
+        }
         result.Configs =
         [
             .. result.Configs,

@@ -22,6 +22,7 @@ using StreamHouse.Services.Listening;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Audit;
+using StreamHouse.Services.Security.Copying;
 using StreamHouse.Services.Security.Limits;
 using StreamHouse.Services.Security.Rules;
 using StreamHouse.Services.Settings;
@@ -164,7 +165,7 @@ internal sealed class Engine : IAsyncDisposable
             CacheReads = OpenCache(host, metrics, undo),
             Tracer = tracer,
             Payloads = registry.Payloads,
-            MayCopyRecords = async (source, target) => RecordRules.MayCopy(await access.Rules.ReadAsync(CancellationToken.None), source, target),
+            LetterMasks = new LetterMasks(access),
             Exports = stores.Snapshots is not { } snapshots ? null : new TableExports(snapshots, RecoveryKeys.Read(settings.Get<RecoveryOptions>()), clock)
             {
                 LeadsMetadata = host.Node is { } member ? () => member.LeadsMetadata : null,
@@ -172,6 +173,7 @@ internal sealed class Engine : IAsyncDisposable
             },
             Links = links,
             LinkedSchemas = registry.Links,
+            LinkedMasks = new MaskFollower(access),
             Replicas = quorum?.Replicas,
             Objects = quorum?.Parking ?? stores.Objects,
             CanPark = quorum?.Parking is not null,

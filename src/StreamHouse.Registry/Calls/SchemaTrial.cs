@@ -5,6 +5,7 @@ using StreamHouse.Registry.Access;
 using StreamHouse.Registry.Parsing;
 using StreamHouse.Services.Browsing;
 using StreamHouse.Services.Browsing.Scanning;
+using StreamHouse.Services.Browsing.Showing;
 using StreamHouse.Services.Budgets;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Limits;
@@ -29,11 +30,11 @@ internal sealed class SchemaTrial(IBroker broker, RegistryParts parts, BrowsingT
             throw BrowsingServices.Invalid($"The number of records must be from 1 to {RecordsMax}.");
         }
         TopicDescription topic = await broker.RequireBrowsedAsync(request.Topic);
-        if (caller.Access.Rules.Current.Records.GetValueOrDefault(topic.Name)?.Masks is not null)
+        if (caller.Access.Rules.Current.MaskedTopics.Contains(topic.Name))
         {
-            throw BrowsingServices.Invalid(
-                $"Topic '{topic.Name}' has masks. Its records cannot be tried, because a schema could probe masked fields.");
+            throw Masked(topic.Name);
         }
+        LetterOrigins origins = new(caller.Access.Rules.Current);
         RegistryReads reads = parts.ReadsOf(caller, ct);
         SchemaDraft draft = await reads.ParseAsync(await reads.ReadAsync(), SchemaMessages.SourceOf(request.Source), normalize: false);
         using BrowsingTurns.Turn turn = await turns.TakeAsync(isSearch: true, ct);
@@ -52,13 +53,17 @@ internal sealed class SchemaTrial(IBroker broker, RegistryParts parts, BrowsingT
             for (long next = Math.Max(ranges[partition].From, end - share); next < end;)
             {
                 Chunk chunk = clock.GetElapsedTime(began) > TimeMax ? new Chunk(next, next, 0, default) : await reader.ReadAsync(
-                    partition, next, new OffsetRange(next, end), ChunkReader.BytesMax, (in Record record) => tally.Add(number, record));
+                    partition, next, new OffsetRange(next, end), ChunkReader.BytesMax,
+                    (in Record record) => origins.FindMasked(record) is [var origin, ..] ? throw Masked(origin) : tally.Add(number, record));
                 caller.Charge(QuotaKind.FetchedBytes, chunk.Bytes);
                 (next, isComplete) = chunk.Next > next ? (chunk.Next, isComplete) : (end, false);
             }
         }
         return tally.Finish(reads, $"{topic.Name}-{(request.Keys ? "key" : "value")}", isComplete);
     }
+
+    private static BrokerException Masked(string topic) =>
+        BrowsingServices.Invalid($"Topic '{topic}' has masks. Its records cannot be tried, because a schema could probe masked fields.");
 
     // The most offsets of one partition. Short partitions leave their share to the others.
     private static long ShareOf(OffsetRange[] ranges, long records)

@@ -48,6 +48,8 @@ internal sealed class RecordRuleAdmin(IBroker broker, BrowsingTurns turns)
                 using BrowsingTurns.Turn turn = await turns.TakeAsync(isSearch: true, ct);
                 CompiledRules.Of(added);
             }
-            return Describe(await new CheckedRules(caller).ChangeRecordRulesAsync(change, apply, ct));
+            bool isDeleted = broker.Topics.Find(change.Resource) is null;
+            return Describe(await new CheckedRules(caller).ChangeRecordRulesAsync(
+                change, rules => apply(isDeleted ? rules with { Followed = null, Origins = null } : rules), ct));
         });
 }

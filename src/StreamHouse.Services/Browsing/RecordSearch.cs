@@ -44,7 +44,7 @@ internal sealed class RecordSearch(
             await (schemas?.RefreshAsync(ending) ?? default);
             using BrowsingTurns.Turn turn = await turns.TakeAsync(isSearch: false, ending);
             using ChunkReader reader = new(broker, caller, topic, memory, clock, ending);
-            LookupRecordsResponse found = await ShowAsync(reader, LensOf(caller, topic, request.Decoding), request.Positions, bytesMax);
+            LookupRecordsResponse found = await ShowAsync(reader, LensesOf(caller, topic, request.Decoding), request.Positions, bytesMax);
             caller.Charge(QuotaKind.FetchedBytes, found.CalculateSize());
             return found;
         },
@@ -54,10 +54,10 @@ internal sealed class RecordSearch(
         value == 0 ? fallback : value > 0 && value <= max ? value : throw Invalid($"'{name}' is {value}. It must be from 1 to {max}.");
 
     // Call it after all waits, because the rights and the masks may have changed meanwhile.
-    private RecordLens LensOf(Caller caller, TopicDescription topic, ShownDecoding decoding)
+    private RecordLenses LensesOf(Caller caller, TopicDescription topic, ShownDecoding decoding)
     {
         caller.DemandStill(RightTo.SearchRecords, topic.Name);
-        return new RecordLens(CompiledRules.Of(caller.Access.Rules.Current.Records.GetValueOrDefault(topic.Name)), decoding, topic.Name, schemas);
+        return new RecordLenses(caller.Access.Rules.Current, topic.Name, decoding, schemas);
     }
 
     private static void Check(TopicDescription topic, SearchRecordsRequest request)
@@ -84,7 +84,7 @@ internal sealed class RecordSearch(
 
     // Shows the first positions, as many as fit into a page. Their size is only known after decoding, and they are read partition by partition.
     private static async Task<LookupRecordsResponse> ShowAsync(
-        ChunkReader reader, RecordLens lens, RepeatedField<RecordAddress> wanted, int bytesMax)
+        ChunkReader reader, RecordLenses lenses, RepeatedField<RecordAddress> wanted, int bytesMax)
     {
         for (int count = wanted.Count; ;)
         {
@@ -93,7 +93,12 @@ internal sealed class RecordSearch(
             foreach (IGrouping<int, long> part in wanted.Take(count).GroupBy(p => p.Partition, p => p.Offset).TakeWhile(_ => bytes <= PageBytesMax))
             {
                 await reader.ReadAtAsync(part.Key, part, (in Record record) =>
-                    (bytes += (shown[(part.Key, record.Offset)] = lens.Show(part.Key, record, bytesMax)).CalculateSize()) <= PageBytesMax);
+                {
+                    ShownRecord one = lenses.For(record).Show(part.Key, record, bytesMax);
+                    shown[(part.Key, record.Offset)] = one;
+                    bytes += one.CalculateSize();
+                    return bytes <= PageBytesMax;
+                });
             }
             if (bytes <= PageBytesMax || count == 1)
             {
@@ -146,7 +151,7 @@ internal sealed class RecordSearch(
             [.. partitions.Zip(ranges, (p, r) => new PartitionScan(p, r, request.Order == SearchOrder.Unspecified, filter, limit))];
         List<(PartitionScan Scan, long Offset)> matches = await PageScan.FindAsync(scans, reader, limit, clock);
         LookupRecordsResponse shown = await ShowAsync(
-            reader, lens, [.. matches.Select(m => new RecordAddress { Partition = m.Scan.Partition, Offset = m.Offset })], bytesMax);
+            reader, lenses, [.. matches.Select(m => new RecordAddress { Partition = m.Scan.Partition, Offset = m.Offset })], bytesMax);
 
         // Matches that did not fit into the page are found again by the next one.
         ILookup<PartitionScan, long> unsent = matches.Skip(shown.Answered).ToLookup(m => m.Scan, m => m.Offset);

@@ -140,22 +140,15 @@ internal sealed class CheckedRules(Caller caller)
         }
         if (isDryRun)
         {
-            _ = Inherit(rules.Records.GetValueOrDefault(branch) ?? new RecordRules(branch));
+            _ = rules.Records.GetValueOrDefault(branch)?.Inherit(inherited);
             return;
         }
-        await ChangeRecordRulesAsync(right, caller.Describe(AuditAction.ChangeMasks, branch, $"inherited from {original}"), Inherit, ct);
-
-        // Another schema could give a masked field another name.
-        RecordRules Inherit(RecordRules own) => inherited.Masks is not null && own.Schema is not null && own.Schema != inherited.Schema
-            ? throw new BrokerException(
-                BrokerErrorCode.InvalidRequest, $"'{original}' has masks, and the name '{branch}' has another schema. Choose another name.")
-            : new RecordRules(branch, own.Schema ?? inherited.Schema, inherited.Masks?.With(own.Masks) ?? own.Masks);
+        AuditEvent change = caller.Describe(AuditAction.ChangeMasks, branch, $"inherited from {original}");
+        await ChangeRecordRulesAsync(right, change, own => own.Inherit(inherited), ct);
     }
 
     private async Task<RecordRules> ChangeRecordRulesAsync(Right right, AuditEvent change, Func<RecordRules, RecordRules> apply, CancellationToken ct)
     {
-        // Every server reads all documents after each change.
-        const long CharsMax = 8 << 20;
         caller.Demand(right, right.Type == ResourceType.Cluster ? Acl.ClusterName : change.Resource);
         RecordRules changed = new(change.Resource);
         await ChangeAsync(change, Apply, ct);
@@ -163,11 +156,8 @@ internal sealed class CheckedRules(Caller caller)
 
         void Apply(AccessRules rules, RuleChanges changes)
         {
-            RecordRules old = rules.Records.GetValueOrDefault(change.Resource) ?? new(change.Resource);
-            changed = apply(old);
-            long growth = changed.CountChars() - old.CountChars();
-            changes.Put(growth <= 0 || rules.Records.Values.Sum(r => r.CountChars()) + growth <= CharsMax ? changed : throw new BrokerException(
-                BrokerErrorCode.InvalidRequest, "The schemas and masks of all topics take 8 MiB, which is the limit. Remove some first."));
+            changed = apply(rules.Records.GetValueOrDefault(change.Resource) ?? new(change.Resource));
+            changes.Put(rules.RequireRoom(changed));
         }
     }
 

@@ -18,7 +18,7 @@ public sealed class MaskTests(BrowsingRig rig)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Dead_letter_has_a_copy_only_if_its_topic_has_the_masks(bool hasMasks)
+    public async Task Dead_letter_has_a_copy_that_a_search_masks_whatever_masks_its_topic_has(bool hasMasks)
     {
         await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
         await using StreamHouseClient client = new(server.Endpoints.Grpc);
@@ -39,7 +39,8 @@ public sealed class MaskTests(BrowsingRig rig)
         await client.Queues.RejectAsync("t", "g", [(await client.Queues.ReceiveAsync("t", "g"))[0].Receipt]);
 
         var letters = await Eventually.ValueAsync(() => client.Queues.ReceiveAsync("dead", "letters"), all => all.Count > 0);
-        Text(letters[0].Record.Value).ShouldBe(hasMasks ? "secret" : null);
+        Text(letters[0].Record.Value).ShouldBe("secret");
+        (await client.Records.LookupAsync("dead", [new(0, 0)]).SingleAsync(Ct)).ToJson().ShouldNotContain("secret");
     }
 
     [Fact]

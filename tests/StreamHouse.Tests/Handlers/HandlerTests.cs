@@ -74,6 +74,23 @@ public sealed class HandlerTests : HandlerRig
     }
 
     [Theory]
+    [InlineData("orders")]
+    [InlineData("earlier")]
+    public async Task Dead_letter_has_the_masks_of_each_topic_that_its_record_comes_from(string masked)
+    {
+        await Client.Admin.CreateTopicAsync(new NewTopic("earlier"), Ct);
+        await Client.Records.SetMasksAsync(masked, new RecordMasks { Paths = ["$..id"] }, Ct);
+        await Producer.SendAsync("orders", "a", new Order(4711), [RecordHeader.FromText(DeadLetterHeaders.Topic, "earlier")]);
+
+        await StartAsync((record, _) => throw new IOException($"{record.Value?.Id} is wrong"), options => options.AttemptsMax = 1);
+        await Eventually.TrueAsync(async () => await CommittedAsync() == 1);
+
+        BrowsedRecord letter = await Client.Records.LookupAsync(DeadLetters, [new(0, 0)]).SingleAsync(Ct);
+        Encoding.UTF8.GetString(letter.Value!.Value.Span).ShouldContain("\"id\":\"***\"");
+        letter.Headers.Single(header => header.Key == DeadLetterHeaders.Error).ValueText.ShouldBe("***");
+    }
+
+    [Theory]
     [InlineData(HandlerFailure.StopPartition, "cannot be read as Order")]
     [InlineData(HandlerFailure.DeadLetter, "refuses the dead letter")]
     public async Task Record_without_a_way_out_stops_only_its_partition(HandlerFailure onFailure, string cause)

@@ -7,6 +7,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Mirroring.Following;
@@ -64,6 +65,13 @@ internal sealed record LinkServices(
 
     /// <summary>Reads this cluster's <see cref="ServerStarts"/>.</summary>
     public async Task<string?> ReadStartsAsync(CancellationToken ct) => (await Metadata.ReadSettingsAsync(ct)).GetValueOrDefault(ServerStarts.Name);
+
+    /// <summary>Gives a topic the masks that its source names among its settings. See <see cref="ILinkedMasks"/>.</summary>
+    public Task FollowMasksAsync(
+        string? topic, string link, IReadOnlyDictionary<string, string>? settings, CancellationToken ct, bool isNew = false) =>
+        topic is not null && Ports.LinkedMasks is { } masks && settings?.GetValueOrDefault(LinkFacts.Masks) is { } fact
+            ? masks.FollowAsync(topic, link, fact, isNew, ct)
+            : Task.CompletedTask;
 
     /// <summary>Says whether a topic is a mirror that is not promoted. A cluster that has never had links reads nothing for this.</summary>
     public Task<bool> IsMirrorAsync(TopicId topic, CancellationToken ct) => StorageFaults.TranslateAsync(async () =>

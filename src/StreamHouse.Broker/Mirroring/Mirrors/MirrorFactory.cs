@@ -170,6 +170,7 @@ internal sealed class MirrorFactory(LinkServices services, TopicAdmin topics)
             Id = new TopicId(services.Ports.Random.NextGuid()),
             CreatedAt = services.Clock.GetUtcNow(),
         };
+        await services.FollowMasksAsync(name, request.Link, source.Settings, ct, isNew: replaced is null);
         (StoredMirror mirror, long producerIdBase) = (Plan(topic.Id, request, source), DrawProducerIdBase());
         ReplicaSet? former = replaced is null ? null : (await services.Metadata.ReadLeasesAsync([new TopicPartition(replaced.Id, 0)], ct))[0].Replicas;
         await topics.AddAsync(

@@ -93,7 +93,8 @@ internal sealed class MirrorRestarts(
         string? copiedStart = source.Settings!.GetValueOrDefault(LinkFacts.PromotedStart);
         source = source with
         {
-            IsFromCopy = ServerStarts.Contradicts(await services.ReadStartsAsync(ct), copiedStart) || await HasOtherEpochAsync(topic, final, promoted, ct),
+            IsFromCopy = ServerStarts.Contradicts(await services.ReadStartsAsync(ct), copiedStart)
+                || await HasOtherEpochAsync(topic, final, promoted, ct),
 
             // A snapshot of running servers has all their starts, and can repeat their epochs. But a takeover is stored after the last record.
             NeedsRecords = !SealClaims.IsTakenOver(topic.Config, source.Topic.Id.ToString("D")),
@@ -118,6 +119,7 @@ internal sealed class MirrorRestarts(
             };
             string[] skipping =
                 await DescribeMovesAsync(topic.Id, [.. starts.Select((start, p) => new KeptOffsets(p, start, long.MaxValue))], Restart.InPlace, ct);
+            await services.FollowMasksAsync(topic.Name, request.Link, source.Settings, ct);
             await topics.ApplyAsync(topic.Id, present => TurnAsync(present, mirror, final), ct);
             await services.Book.NoteChangeAsync(ct);
             return (null, 0, skipping);

@@ -90,6 +90,7 @@ internal sealed class Promoter(
         }
         await SourceSplits.FollowAsync(services, topics, mirror.Topic, source.Settings, ct);
         await topics.FollowConfigAsync(mirror.Topic, source.Settings, ct);
+        await services.FollowMasksAsync(services.Catalog.Find(mirror.Topic)?.Name, mirror.Link, source.Settings, ct);
 
         // The source's producers would stop for a promotion that cannot end.
         if (source.CanSeal && !source.IsSealed
@@ -148,7 +149,7 @@ internal sealed class Promoter(
     private async Task<(IReadOnlyList<long>?, string?)> SealAsync(StoredMirror mirror, MirrorSource source, CancellationToken ct)
     {
         IReadOnlyDictionary<string, string> facts = source.Settings!;
-        if (facts.ContainsKey(LinkFacts.MirrorOf) && !facts.ContainsKey(LinkFacts.PromotedOffsets))
+        if (source.IsMirror)
         {
             return (null, "The source is a mirror itself, so it cannot be sealed. Promote it first, or force this promotion.");
         }

@@ -2,6 +2,7 @@ using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Mirroring.Following;
 using StreamHouse.Broker.Mirroring.Links;
+using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
 
@@ -71,15 +72,19 @@ internal static class SourceStarts
         StoredMirror before = services.Book.FindMirror(topic[0].Mirror.Topic) ?? topic[0].Mirror;
         try
         {
-            return await FollowAsync(services, before, await remote.ReadSettingsAsync(before.Source, ct), ct);
+            IReadOnlyDictionary<string, string>? settings = await remote.ReadSettingsAsync(before.Source, ct);
+
+            // After a pause or an outage, the records would arrive before the steward has read their masks.
+            await services.FollowMasksAsync(services.Catalog.Find(before.Topic)?.Name, before.Link, settings, ct);
+            return await FollowAsync(services, before, settings, ct);
         }
         catch (IOException) when (!IsCompacted(services, before, settings: null))
         {
             return true;
         }
-        catch (IOException e)
+        catch (Exception e) when (e is IOException or BrokerException)
         {
-            string problem = $"The mirror cannot check the history of its source. {e.Message}";
+            string problem = $"The mirror cannot check the history and the masks of its source. {e.Message}";
             Array.ForEach(topic, copier => copier.Stall(MirrorState.Waiting, problem));
             return false;
         }

@@ -151,6 +151,7 @@ internal sealed class SourceSync(
         }
         IReadOnlyDictionary<string, string>? settings = answer.Require();
         await SourceStarts.FollowAsync(services, mirror, settings, ct);
+        await services.FollowMasksAsync(services.Catalog.Find(mirror.Topic)?.Name, link, settings, ct);
 
         // The splits come first. A group could read a child too early if the mirror had it as an ordinary partition.
         await SourceSplits.FollowAsync(services, topics, mirror.Topic, settings, ct);

@@ -66,11 +66,13 @@ internal sealed class RegionPeer(TopicId topic, string name, string own, Replica
         {
             return new PeerFacts(MirrorState.Waiting, $"The other region does not show '{local.Name}'. Create it there with the same settings.");
         }
-        PeerFacts facts =
-            PeerFacts.Judge(local, row, own, theirs, await remote.ReadSettingsAsync(local.Name, ct) ?? new Dictionary<string, string>());
+        IReadOnlyDictionary<string, string> settings = await remote.ReadSettingsAsync(local.Name, ct) ?? new Dictionary<string, string>();
+        PeerFacts facts = PeerFacts.Judge(local, row, own, theirs, settings);
         string id = theirs.Id.ToString("D");
         if (facts.Problem is null)
         {
+            await services.FollowMasksAsync(local.Name, name, settings, ct);
+
             // The row must know a region before its records are merged. Otherwise its removal would leave no trace.
             await services.Book.ChangeRegionAsync(
                 topic, r =>

@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Async;
+using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Queues.Leading;
 using StreamHouse.Broker.Queues.State;
 using StreamHouse.Broker.Remote;
@@ -17,9 +18,10 @@ namespace StreamHouse.Broker.Queues.Serving;
 /// <param name="routes">Reaches the target's leader.</param>
 /// <param name="reader">Reads the records to copy.</param>
 /// <param name="topics">Finds or creates the target.</param>
-/// <param name="mayCopy">Whether the second topic hides all that the first one masks.</param>
+/// <param name="masks">Null if this server has no masks.</param>
+/// <param name="cluster">Null on a single server.</param>
 internal sealed class DeadLetters(
-    QueueServices services, QueueRoutes routes, QueueReader reader, LetterTopics topics, Func<string, string, Task<bool>>? mayCopy)
+    QueueServices services, QueueRoutes routes, QueueReader reader, LetterTopics topics, ILetterMasks? masks, ClusterFollower? cluster)
 {
     private const int LettersMax = 500;
     private const int CopiedBytesMax = 512 * 1024;
@@ -110,7 +112,8 @@ internal sealed class DeadLetters(
         try
         {
             TopicDescription target = await topics.RequireAsync(queue.Group, rules.DeadLetters, source, ct);
-            bool copies = rules.CopiesRecords && (mayCopy is null || await mayCopy(queue.Writer.Topic, target.Name));
+            bool hasOlderServers = cluster?.HasOlderServers == true;
+            bool copies = rules.CopiesRecords && (masks is null || await masks.TryPrepareAsync(source.Name, target.Name, hasOlderServers, ct));
             bool hasLetters = LetterTopics.TakesLetters(source);
             letters = copies || hasLetters ? await CopyAsync(queue, letters) : letters;
 

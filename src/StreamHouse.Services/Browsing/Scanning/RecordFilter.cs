@@ -13,21 +13,21 @@ internal sealed class RecordFilter
 {
     private const int ConditionCharsMax = 1000;
 
-    private readonly RecordLens _lens;
+    private readonly RecordLenses _lenses;
     private readonly long _sinceMs, _untilMs;
     private readonly TextCondition _key, _text, _regex;
     private readonly (TextCondition Name, TextCondition Text)[] _headers;
     private readonly JsonCondition? _json;
 
     /// <exception cref="FormatException">A condition is invalid.</exception>
-    public RecordFilter(SearchRecordsRequest request, RecordLens lens, Func<string, Regex> compile)
+    public RecordFilter(SearchRecordsRequest request, RecordLenses lenses, Func<string, Regex> compile)
     {
         SearchConditions wanted = request.Conditions ?? new();
         if (new[] { wanted.Key, wanted.Header, wanted.Text, wanted.JsonPath, wanted.Regex }.Any(text => text.Length > ConditionCharsMax))
         {
             throw new FormatException($"A condition may have {ConditionCharsMax} characters.");
         }
-        _lens = lens;
+        _lenses = lenses;
         (_sinceMs, _untilMs) = (request.HasSinceMs ? request.SinceMs : long.MinValue, request.HasUntilMs ? request.UntilMs - 1 : long.MaxValue);
         bool ignoresCase = wanted.IgnoreCase;
         (_key, _text) = (new(wanted.Key, ignoresCase, wanted.ExactKey), new(wanted.Text, ignoresCase));
@@ -46,17 +46,24 @@ internal sealed class RecordFilter
     public long PartlySearched { get; private set; }
 
     public bool Matches(in Record record) => record.Timestamp >= _sinceMs && record.Timestamp <= _untilMs
-        && (_key.IsEmpty || (!record.IsKeyNull && (_key.Matches(_lens.KeyOf(record.Key.Span)) || _key.Matches(_lens.DecodedKeyOf(record)))))
+        && (_key.IsEmpty || (!record.IsKeyNull && MatchesKey(record)))
         && (_headers.Length == 0 || MatchesHeader(record))
         && ((_text.IsEmpty && _json is null && _regex.IsEmpty) || (!record.IsValueNull && MatchesValue(record)));
 
+    private bool MatchesKey(in Record record)
+    {
+        RecordLens lens = _lenses.For(record);
+        return _key.Matches(lens.KeyOf(record.Key.Span)) || _key.Matches(lens.DecodedKeyOf(record));
+    }
+
     private bool MatchesHeader(in Record record)
     {
+        RecordLens lens = _lenses.For(record);
         foreach (RecordHeaderView header in record.Headers)
         {
             foreach ((TextCondition name, TextCondition text) in _headers)
             {
-                if (name.Matches(header.Key) && text.Matches(_lens.HeaderOf(header.Key, header.Value.Span)))
+                if (name.Matches(header.Key) && text.Matches(lens.HeaderOf(header.Key, header.Value.Span)))
                 {
                     return true;
                 }
@@ -67,9 +74,10 @@ internal sealed class RecordFilter
 
     private bool MatchesValue(in Record record)
     {
-        ReadOnlySpan<byte> value = _lens.ValueOf(record);
+        RecordLens lens = _lenses.For(record);
+        ReadOnlySpan<byte> value = lens.ValueOf(record);
         bool isMatch = _text.Matches(value) && (_json is null || _json.Matches(value)) && _regex.Matches(value);
-        if (!isMatch && (_lens.WasTooLarge || _text.IsPartialIn(value) || _regex.IsPartialIn(value)))
+        if (!isMatch && (lens.WasTooLarge || _text.IsPartialIn(value) || _regex.IsPartialIn(value)))
         {
             PartlySearched++;
         }

@@ -56,6 +56,12 @@ internal sealed class Masks
             }
         }
 
+        // The message of an exception can quote any part of the record, and only patterns can find it there.
+        if ((HasPaths || _masksKey || _headers.Length > 0) && name.SequenceEqual("streamhouse.dead-letter.error"u8))
+        {
+            return Mask;
+        }
+
         // This header of an active-active topic repeats the members of a set, and the parts of a counter.
         return AppliesToValues && name.SequenceEqual("streamhouse.merge"u8) ? Mask : MaskText(value);
     }

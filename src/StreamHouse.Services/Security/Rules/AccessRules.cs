@@ -1,3 +1,5 @@
+using System.Collections.Frozen;
+using StreamHouse.Contracts;
 using StreamHouse.Contracts.Security;
 using StreamHouse.Services.Security.Limits;
 using StreamHouse.Services.Security.Rights;
@@ -8,6 +10,9 @@ namespace StreamHouse.Services.Security.Rules;
 /// <summary>All users, ACLs and quotas of the cluster at one version. Immutable.</summary>
 internal sealed class AccessRules
 {
+    // Every server reads all documents after each change.
+    private const long RecordCharsMax = 8 << 20;
+
     private readonly Dictionary<string, Rule> _byId;
 
     private AccessRules(long version, Dictionary<string, Rule> byId)
@@ -18,6 +23,7 @@ internal sealed class AccessRules
         Quotas = new QuotaIndex([.. byId.Values.Select(r => r.Quota).OfType<Quota>()]);
         Users = byId.Values.Select(r => r.User).OfType<User>().ToDictionary(u => u.Name, StringComparer.Ordinal);
         Records = byId.Values.Select(r => r.Records).OfType<RecordRules>().ToDictionary(r => r.Topic, StringComparer.Ordinal);
+        MaskedTopics = Records.Values.Where(r => r.Masks is not null).Select(r => r.Topic).ToFrozenSet(StringComparer.Ordinal);
         Logouts = byId.Values.Select(r => r.Logouts).OfType<Logouts>().ToDictionary(l => l.User, StringComparer.Ordinal);
         Credentials = Enum.GetValues<ScramMechanism>().ToDictionary(
             m => m, m => Users.Values.OrderBy(u => u.Id).Select(u => u.Find(m)).OfType<ScramCredential>().ToArray());
@@ -43,6 +49,8 @@ internal sealed class AccessRules
     /// <summary>The schemas and masks, by topic.</summary>
     public IReadOnlyDictionary<string, RecordRules> Records { get; }
 
+    public FrozenSet<string> MaskedTopics { get; }
+
     /// <summary>The ended logins at the console, by user.</summary>
     public IReadOnlyDictionary<string, Logouts> Logouts { get; }
 
@@ -58,6 +66,38 @@ internal sealed class AccessRules
     public static AccessRules Read(AccessDocuments stored) => new(stored.Version, stored.ById.ToDictionary(d => d.Key, d => Rule.Parse(d.Value)));
 
     public Rule? Find(string id) => _byId.GetValueOrDefault(id);
+
+    /// <summary>Returns the rules for those records of a topic that are copies from some of the <see cref="MaskedTopics"/>.</summary>
+    public RecordRules Combine(string topic, IReadOnlyList<string> origins)
+    {
+        RecordRules? own = Records.GetValueOrDefault(topic);
+        if (own is null or { Schema: null, Masks: null } && origins is [var only])
+        {
+            return Records[only];
+        }
+        RecordRules[] masked = [.. origins.Append(topic).Where(MaskedTopics.Contains).Select(name => Records[name])];
+        StoredSchema[] schemas = [.. masked.Select(rules => rules.Schema).OfType<StoredSchema>().Distinct()];
+
+        // A wrong schema could give a masked field another name. Without one, binary values are hidden.
+        StoredSchema? schema = schemas switch
+        {
+            [] => own?.Schema,
+            [var agreed] => agreed,
+            _ => null,
+        };
+        return new RecordRules(topic, schema, masked.Aggregate((StoredMasks?)null, (all, rules) => rules.Masks!.With(all)));
+    }
+
+    /// <summary>Returns a topic's new rules if they fit beside those of the others.</summary>
+    /// <exception cref="BrokerException">They do not.</exception>
+    public RecordRules RequireRoom(RecordRules changed)
+    {
+        long growth = changed.CountChars() - (Records.GetValueOrDefault(changed.Topic) ?? new RecordRules(changed.Topic)).CountChars();
+        return growth <= 0 || Records.Values.Sum(r => r.CountChars()) + growth <= RecordCharsMax
+            ? changed
+            : throw new BrokerException(
+                BrokerErrorCode.InvalidRequest, "The schemas and masks of all topics take 8 MiB, which is the limit. Remove some first.");
+    }
 
     /// <summary>Returns the next version.</summary>
     public AccessRules Apply(RuleChanges changes)

@@ -29,9 +29,9 @@ internal sealed class RuleChanges
     /// <summary>Stores the quotas of an entity, or removes the entity if it has none.</summary>
     public void Put(Quota quota) => _byId[Rule.IdOf(quota.Entity)] = quota.Values.Count > 0 ? new Rule(Quota: quota) : null;
 
-    /// <summary>Stores the schema and the masks of a topic, or removes the document if the topic has neither.</summary>
-    public void Put(RecordRules rules) =>
-        _byId[Rule.IdOfRecords(rules.Topic)] = rules is { Schema: null, Masks: null } ? null : new Rule(Records: rules);
+    /// <summary>Stores the schema and the masks of a topic, or removes a document that says nothing.</summary>
+    public void Put(RecordRules rules) => _byId[Rule.IdOfRecords(rules.Topic)] =
+        rules is { Schema: null, Masks: null, Followed: null, Origins: null } ? null : new Rule(Records: rules);
 
     public void Put(AppliedFile file) => _byId[Rule.IdOf(file)] = new Rule { File = file };
 
