@@ -10,10 +10,9 @@ namespace StreamHouse.Schemas.Tests;
 public sealed class OtherClientTests
 {
     [Theory]
-    [InlineData("0a0172", "P.Sent")]
-    [InlineData("0803", "P.Lost")]
-    [InlineData("1001", null)]
-    public void The_payload_decides_between_two_readings_of_an_index(string bytes, string? name)
+    [InlineData("02", "P.Sent")]
+    [InlineData("04", "P.Lost")]
+    public void The_text_of_the_schema_numbers_the_messages_after_a_map(string index, string name)
     {
         ParsedSchema schema = ProtobufSchema.Parse(
             """
@@ -21,12 +20,11 @@ public sealed class OtherClientTests
             message P { map<string, string> m = 1; message Sent { string a = 1; bool b = 2; } message Lost { int32 a = 1; int32 c = 2; } }
             """, []);
 
-        PayloadType type = new SchemaFraming(Convert.FromHexString($"0000000001040002{bytes}"), []).Open(schema, out ReadOnlySpan<byte> payload)!;
+        PayloadType type = new SchemaFraming(Convert.FromHexString($"00000000010400{index}1001"), []).Open(schema, out ReadOnlySpan<byte> payload)!;
 
+        type.Name.ShouldBe(name);
         type.Check(payload).ShouldBeNull();
-        using Utf8JsonWriter json = new(Stream.Null);
-        (name is null ? Should.Throw<InvalidDataException>(() => type.Decode(Convert.FromHexString(bytes), json)).Message : type.Name!)
-            .ShouldContain(name ?? "ambiguous");
+        Convert.ToHexString(type.Indexes.Span).ShouldBe($"0400{index}");
     }
 
     [Theory]

@@ -17,9 +17,6 @@ internal abstract class PayloadType
     /// <summary>The bytes that select this type after a schema's id. Only Protobuf has any.</summary>
     public virtual ReadOnlyMemory<byte> Indexes => default;
 
-    /// <summary>Returns the type that a payload has, if its indexes can name two.</summary>
-    public virtual PayloadType Choose(ReadOnlySpan<byte> payload) => this;
-
     /// <summary>Returns the first fault of a payload, or null if all of it decodes. It does not throw.</summary>
     public abstract PayloadFault? Check(ReadOnlySpan<byte> payload);
 

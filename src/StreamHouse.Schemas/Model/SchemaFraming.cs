@@ -42,6 +42,6 @@ internal readonly ref struct SchemaFraming
         // The registry client of kafkajs writes no indexes, and means the first message. A message cannot begin with a byte below 8.
         type ??= rest.IsEmpty || (!IsInHeader && rest[0] >= 8) ? schema.Find("") : null;
         payload = IsInHeader ? _stored : rest;
-        return type?.Choose(payload);
+        return type;
     }
 }

@@ -1,6 +1,3 @@
-using System.Collections.Concurrent;
-using StreamHouse.Schemas.Model;
-
 namespace StreamHouse.Schemas.Protobuf;
 
 /// <summary>Finds the payload types of a file by Confluent's message indexes, or by name.</summary>
@@ -8,13 +5,12 @@ internal sealed class MessageIndex
 {
     private readonly Dictionary<string, ProtobufPayloadType> _byFullName = [];
     private readonly List<ProtobufPayloadType> _all = [];
-    private readonly ConcurrentDictionary<(PayloadType, PayloadType), PayloadType> _ambiguous = new();
     private readonly Node?[] _top;
 
-    public MessageIndex(LinkedFile file) => _top = Build(file.Messages, []).All;
+    public MessageIndex(LinkedFile file) => _top = Build(file.Messages, []);
 
     /// <summary>Reads a count and that many indexes, all as zigzag varints. The count 0 means the first message.</summary>
-    public PayloadType? Select(ref ReadOnlySpan<byte> afterId)
+    public ProtobufPayloadType? Select(ref ReadOnlySpan<byte> afterId)
     {
         ReadOnlySpan<byte> rest = afterId;
         Node? node = _top.Length > 0 ? _top[0] : null;
@@ -22,22 +18,15 @@ internal sealed class MessageIndex
         {
             return null;
         }
-        Node? byText = node;
-        for (Node?[] level = _top, declared = _top; count > 0; count--, level = node?.Nested ?? [], declared = byText?.Declared ?? [])
+        for (Node?[] level = _top; count > 0; count--, level = node.Nested)
         {
-            if (!TryRead(ref rest, out long index))
-            {
-                return null;
-            }
-            (node, byText) = (index < level.Length ? level[index] : null, index < declared.Length ? declared[index] : null);
-            if ((node ?? byText) is null)
+            if (!TryRead(ref rest, out long index) || index >= level.Length || (node = level[index]) is null)
             {
                 return null;
             }
         }
         afterId = rest;
-        return node is null || byText is null || node.Type == byText.Type ? (node ?? byText)!.Type
-            : _ambiguous.GetOrAdd((node.Type, byText.Type), static pair => new AmbiguousPayloadType(pair.Item1, pair.Item2));
+        return node.Type;
     }
 
     /// <summary>Whether the messages of the same names have the same indexes.</summary>
@@ -71,8 +60,8 @@ internal sealed class MessageIndex
     }
 
     // Clients that use descriptors count the entries of maps. Java's does not, if it has parsed a text. No payload is an entry, so the index of
-    // an entry is read in Java's way. Go's client counts entries, but registers a text with its maps first. So its indexes can follow either way.
-    private (Node?[] All, Node?[] Declared) Build(List<ProtoMessage> messages, int[] outer)
+    // an entry is read in Java's way.
+    private Node?[] Build(List<ProtoMessage> messages, int[] outer)
     {
         var level = new Node?[messages.Count];
         List<Node> declared = [];
@@ -80,11 +69,10 @@ internal sealed class MessageIndex
         {
             ProtobufPayloadType type = _byFullName[message.FullName] = new ProtobufPayloadType(message, Encode([.. outer, index]));
             _all.Add(type);
-            (Node?[] all, Node?[] withoutEntries) = Build(message.Nested, [.. outer, index]);
-            declared.Add(level[index] = new Node(type, all, withoutEntries));
+            declared.Add(level[index] = new Node(type, Build(message.Nested, [.. outer, index])));
         }
-        return ([.. level.Select((node, index) => node ?? declared.ElementAtOrDefault(index))], [.. declared]);
+        return [.. level.Select((node, index) => node ?? declared.ElementAtOrDefault(index))];
     }
 
-    private sealed record Node(ProtobufPayloadType Type, Node?[] Nested, Node?[] Declared);
+    private sealed record Node(ProtobufPayloadType Type, Node?[] Nested);
 }
