@@ -22,9 +22,12 @@ internal static class KestrelTls
             {
                 return;
             }
+            HandshakePipe pipe = new(connection.Transport);
+            connection.Transport = pipe;
             connection.Items[Refusal] = ListenerTls.NoHandshake;
+            connection.Features.Set(pipe);
             await next(connection);
-            if (connection.Items[Refusal] is string reason)
+            if (connection.Items[Refusal] is string reason && !pipe.WasAbandoned)
             {
                 tls.LogRefusal(connection.RemoteEndPoint, reason);
             }
@@ -37,6 +40,7 @@ internal static class KestrelTls
         listener.Use(next => connection =>
         {
             connection.Items[Refusal] = null;
+            connection.Features.GetRequiredFeature<HandshakePipe>().StopWatching();
             return next(connection);
         });
     }
