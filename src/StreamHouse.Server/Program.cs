@@ -7,6 +7,7 @@ using StreamHouse.Services.Settings;
 
 // SIGHUP asks for a check of the certificates. It must not end a server that is still starting, or already stopping.
 using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, static signal => signal.Cancel = true);
+FileMask.DenyOthers();
 ServerCommand command = new();
 ServerSettings? settings = command.Read(args, Environment.GetEnvironmentVariables(), Console.Out, Console.Error, out int exitCode);
 if (settings is null)

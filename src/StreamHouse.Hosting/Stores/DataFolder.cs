@@ -17,6 +17,8 @@ internal sealed class DataFolder : IDisposable
     private const int StaleHandle = 116;
     private const int HostDown = 112;
 
+    private static readonly string[] OwnEntries = ["metadata.db*", "audit.jsonl*", "wal", "objects", "raft", "replicas", "parked", "node.json"];
+
     private readonly FolderLock _lock;
 
     private DataFolder(string path, Platform platform, FolderLock held)
@@ -32,7 +34,7 @@ internal sealed class DataFolder : IDisposable
     /// <summary>Chooses the file operations of everything in the folder.</summary>
     public Platform Platform { get; }
 
-    /// <summary>Creates the folder if it is missing, and locks it.</summary>
+    /// <summary>Creates the folder if it is missing, keeps other users out of it, and locks it.</summary>
     /// <exception cref="StartupException">The folder cannot be created or written, or another process has locked it.</exception>
     public static DataFolder Open(string path, Platform platform)
     {
@@ -40,7 +42,7 @@ internal sealed class DataFolder : IDisposable
         FolderLock? held = null;
         try
         {
-            Directory.CreateDirectory(full);
+            MakePrivate(full);
             held = FolderLock.TryTake(full, platform) ?? throw InUse(full, FolderLock.ReadProcessId(full, platform));
             held.WriteProcessId();
             DataFolder folder = new(full, platform, held);
@@ -68,6 +70,19 @@ internal sealed class DataFolder : IDisposable
 
     /// <summary>Releases the lock.</summary>
     public void Dispose() => _lock.Dispose();
+
+    // The root of a mounted volume often belongs to another user. Then only the entries can be closed.
+    private static void MakePrivate(string path)
+    {
+        PrivateFiles.CreateFolder(path);
+        if (!PrivateFiles.TryRestrict(path))
+        {
+            foreach (string entry in OwnEntries.SelectMany(pattern => Directory.GetFileSystemEntries(path, pattern)))
+            {
+                PrivateFiles.TryRestrict(entry);
+            }
+        }
+    }
 
     // Besides a full disk, these are the errors of a network file system that is not connected yet.
     private static bool CanPass(int error) => error is NoSpace or QuotaExceeded or NotConnected or StaleHandle or HostDown;

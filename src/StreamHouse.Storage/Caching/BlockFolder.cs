@@ -79,7 +79,5 @@ internal sealed class BlockFolder(string folder, Platform platform) : IBlockFile
     private string PathOf(BlockId block) => Path.Combine(_blocks, block.FolderName, block.FileName);
 
     // The files hold records, so other users must not read them.
-    private void CreateBlocksFolder() => _ = OperatingSystem.IsWindows()
-        ? Directory.CreateDirectory(_blocks)
-        : Directory.CreateDirectory(_blocks, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+    private void CreateBlocksFolder() => PrivateFiles.CreateFolder(_blocks);
 }

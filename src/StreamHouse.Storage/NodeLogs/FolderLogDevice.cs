@@ -30,7 +30,7 @@ public sealed class FolderLogDevice : ILogDevice, IDisposable
         _readOnly = readOnly;
         if (!readOnly && !Directory.Exists(_folder))
         {
-            Directory.CreateDirectory(_folder);
+            PrivateFiles.CreateFolder(_folder);
             SyncFolder(Path.GetDirectoryName(_folder) ?? _folder);
         }
         _thread = new DeviceThread("node log");

@@ -26,7 +26,8 @@ internal sealed class FolderWriter(DurableFiles files, string root, int stepByte
     /// <summary>Creates the folders and removes stale temporary files.</summary>
     public void Prepare()
     {
-        Directory.CreateDirectory(_temporary);
+        PrivateFiles.CreateFolder(root);
+        PrivateFiles.TryRestrict(PrivateFiles.CreateFolder(_temporary).FullName);
         files.SyncFolder(root);
         if (Path.GetDirectoryName(root) is { } parent)
         {
@@ -146,6 +147,12 @@ internal sealed class FolderWriter(DurableFiles files, string root, int stepByte
         if (!TryMakeFolder(parent) || !files.TryCreateFolder(folder) || !files.TrySyncFolder(parent))
         {
             return false;
+        }
+
+        // The root of a backup can hold other people's files, so it stays as it is. An earlier release has left the folders in it open.
+        if (parent == Path.TrimEndingDirectorySeparator(root))
+        {
+            PrivateFiles.TryRestrict(folder);
         }
         if (_known.Count >= KnownFoldersMax)
         {

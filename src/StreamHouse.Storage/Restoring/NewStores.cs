@@ -75,9 +75,10 @@ public sealed class NewStores(string? folder, string? database, IObjectStore? bu
         {
             return;
         }
-        Directory.CreateDirectory(folder);
+        PrivateFiles.CreateFolder(folder);
         _lock ??= FolderLock.TryTake(folder, Platform.Native) ?? throw Vault.Refuse($"A server or another command is running in {folder}. Stop it first.");
         RequireEmpty();
+        PrivateFiles.TryRestrict(folder);
         _files?.Dispose();
         _files = bucket is null ? new FolderObjectStore(FilesOptions) : null;
     }

@@ -15,7 +15,7 @@ internal partial class PosixFiles : DurableFiles
 
     private const int NoEntry = 2;
     private const int Exists = 17;
-    private const uint AllMayAccess = 0x1FF; // 0777 less the process's umask, as in .NET
+    private const uint OwnerMayAccess = 0x1C0; // 0700
 
     protected override int NoSpace => 28;
 
@@ -60,7 +60,7 @@ internal partial class PosixFiles : DurableFiles
         return true;
     }
 
-    public override bool TryCreateFolder(string path) => ErrorOf(mkdir(path, AllMayAccess)) switch
+    public override bool TryCreateFolder(string path) => ErrorOf(mkdir(path, OwnerMayAccess)) switch
     {
         0 or Exists => true,
         NoEntry => false,
