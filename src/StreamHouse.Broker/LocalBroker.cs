@@ -214,6 +214,9 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
     /// <summary>Uploads what a partition has now. See <see cref="SegmentUploader.FlushAsync"/>.</summary>
     internal Task FlushAsync(TopicPartition partition, CancellationToken ct) => Engine.Parts.Led.FlushAsync(partition, ct);
 
+    /// <summary>Uploads what all partitions of this server have now.</summary>
+    public Task FlushAllAsync(CancellationToken ct) => Task.WhenAll(Engine.Led.All.Select(writer => FlushAsync(writer.Partition, ct)));
+
     private static async Task<LocalBroker> RunAsync(IRole role, CancellationToken ct)
     {
         try

@@ -15,11 +15,14 @@ public sealed class TestClock : TimeProvider
     /// <summary>Timestamps are ticks of <see cref="TimeSpan"/>, so that a lead of years fits.</summary>
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
+    internal Action? BeforeAdvance { get; set; }
+
     /// <summary>Moves the clock forward. Timers that are due then fire on other threads, and a repeating one fires once.</summary>
     /// <exception cref="ArgumentOutOfRangeException">The time is negative, or the clock would be more than 100 years ahead.</exception>
     public void Advance(TimeSpan time)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(time, TimeSpan.Zero);
+        BeforeAdvance?.Invoke();
         lock (_gate)
         {
             ArgumentOutOfRangeException.ThrowIfGreaterThan(time, LeadMax - TimeSpan.FromTicks(_leadTicks));

@@ -1,4 +1,5 @@
 using System.Globalization;
+using StreamHouse.Broker;
 using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
@@ -17,6 +18,8 @@ namespace StreamHouse.Testing;
 /// </summary>
 public sealed class TestServer : IAsyncDisposable
 {
+    private static readonly TimeSpan UploadWaitMax = TimeSpan.FromSeconds(30);
+
     private readonly SemaphoreSlim _turn = new(1, 1);
     private readonly StreamHouseServerOptions _options;
     private readonly TimeProvider _engineClock;
@@ -33,6 +36,7 @@ public sealed class TestServer : IAsyncDisposable
     {
         _options = TestSettings.Of(options);
         _engineClock = engineClock ?? Clock;
+        Clock.BeforeAdvance = UploadTails;
         _inbox = new RecordInbox(() => TestSettings.ClientOf(options, GrpcAddress));
         _data = new TestData(options.Storage == TestStorage.Memory, _engineClock);
         if (_data.Folder is { } folder)
@@ -182,6 +186,15 @@ public sealed class TestServer : IAsyncDisposable
     }
 
     private static string PortOf(string address) => ReservedPorts.EndPointOf(address).Port.ToString(CultureInfo.InvariantCulture);
+
+    // Retention counts from a record's upload. Without this, a jump of the clock would come first, and the records would stay young.
+    private void UploadTails()
+    {
+        if (_broker is LocalBroker broker)
+        {
+            Task.WaitAny([Task.Run(() => broker.FlushAllAsync(CancellationToken.None))], UploadWaitMax);
+        }
+    }
 
     private async Task TakeTurnAsync(Func<Task> change, CancellationToken ct)
     {

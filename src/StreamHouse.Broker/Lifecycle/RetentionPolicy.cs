@@ -48,14 +48,15 @@ internal static class RetentionPolicy
     }
 
     /// <summary>
-    /// Whether all records of a slice are older than <c>retention.ms</c>. Producers' clocks can be wrong: if the largest timestamp is negative or in
-    /// the future, the commit time counts instead. Otherwise one bad record would keep all later records forever.
+    /// Whether all records of a slice are older than <c>retention.ms</c>, both by their timestamps and by their commit. So a replayed or imported
+    /// record lives for the whole retention. A timestamp in the future does not count, because one bad record would keep all later ones forever.
     /// </summary>
     public static bool IsExpired(SegmentRow segment, TopicConfig config, DateTimeOffset now, long extraAgeMs = 0)
     {
         long nowMs = now.ToUnixTimeMilliseconds();
-        long written = segment.MaxTimestamp >= 0 && (segment.MaxTimestamp <= nowMs || extraAgeMs > 0)
-            ? segment.MaxTimestamp : segment.CommittedAt.ToUnixTimeMilliseconds();
+        long committed = segment.CommittedAt.ToUnixTimeMilliseconds();
+        bool timestampCounts = segment.MaxTimestamp <= nowMs || extraAgeMs > 0;
+        long written = timestampCounts ? Math.Max(segment.MaxTimestamp, committed) : committed;
         long ageMax = AgeMax(config);
         return ageMax >= 0 && nowMs - written - extraAgeMs > ageMax;
     }

@@ -9,7 +9,7 @@ internal static class CompactionSql
     private const string OnePartition = "topic_id = @topic AND partition = @partition";
     private const string CommittedAt = "coalesce(s.committed_at, o.changed_at)";
 
-    // The same rule as for retention: a timestamp that is negative or in the future does not count.
+    // A timestamp that is negative or in the future does not count.
     private const string WrittenAt = $"CASE WHEN s.max_timestamp >= 0 AND s.max_timestamp <= @now THEN s.max_timestamp ELSE {CommittedAt} END";
 
     // The first row may start below the offset. Find it by key, to avoid scanning all older rows.

@@ -26,9 +26,13 @@ public class LifecycleTests
         await using EngineRig rig = await EngineRig.StartAsync(Fast, clock);
         TopicDescription topic = await rig.CreateTopicAsync("t", 1, durability, ("retention.ms", "3600000"));
         long now = clock.GetUtcNow().ToUnixTimeMilliseconds();
-        await AppendAsync(rig, topic, now - 3_700_000, "old");
-        await AppendAsync(rig, topic, now - 3_650_000, "old too");
-        await AppendAsync(rig, topic, now, "young");
+        await AppendAsync(rig, topic, now, "old");
+        await AppendAsync(rig, topic, now, "old too");
+        clock.Shift(TimeSpan.FromMinutes(40));
+
+        // A copy with an old timestamp lives for the whole retention too.
+        await AppendAsync(rig, topic, now - 86_400_000, "young");
+        clock.Shift(TimeSpan.FromMinutes(21));
 
         await Eventually.TrueAsync(() => rig.Status(topic).LogStartOffset == 2);
         await UntilSegmentsAsync(rig, topic, 1);

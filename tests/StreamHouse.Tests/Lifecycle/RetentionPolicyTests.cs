@@ -50,10 +50,11 @@ public class RetentionPolicyTests
     }
 
     [Fact]
-    public void Plausible_timestamp_counts_whenever_it_was_committed()
+    public void Age_counts_from_the_later_of_timestamp_and_commit()
     {
         LogStart(Age(1), Slice(0, 10, NowMs, committed: 0)).ShouldBe(0);
-        LogStart(Age(1), Slice(0, 10, 0, committed: NowMs)).ShouldBe(10);
+        LogStart(Age(1), Slice(0, 10, 0, committed: NowMs - Hour)).ShouldBe(0);
+        LogStart(Age(1), Slice(0, 10, 0, committed: NowMs - Hour - 1)).ShouldBe(10);
     }
 
     [Fact]
