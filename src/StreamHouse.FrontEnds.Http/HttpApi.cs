@@ -56,6 +56,7 @@ internal static class HttpApi
             ServerOptions server = provider.GetService<ServerSettings>()?.Get<ServerOptions>() ?? new();
             return new RebindingGuard([new(server.AdvertisedHost), .. provider.GetServices<OwnHosts>()], IPAddress.IsLoopback(server.BindAddress));
         });
+        services.AddSingleton<ForeignPageGuard>();
         services.AddSingleton<AuditReader>();
         services.AddSingleton<ResponseMemory>();
         services.AddSingleton<RecordPlacement>();
@@ -92,6 +93,7 @@ internal static class HttpApi
     {
         endpoints.UseHttpGate();
         endpoints.Use(endpoints.Services.GetRequiredService<RebindingGuard>().ServeAsync);
+        endpoints.Use(endpoints.Services.GetRequiredService<ForeignPageGuard>().ServeAsync);
         endpoints.Use(SizeParameters.ResolveAsync);
         endpoints.Services.GetRequiredService<MetricsCollector>();
         HttpApiOptions options = endpoints.Services.GetRequiredService<HttpApiOptions>();

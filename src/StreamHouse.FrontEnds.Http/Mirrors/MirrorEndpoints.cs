@@ -1,5 +1,4 @@
 using StreamHouse.Contracts.Mirrors;
-using StreamHouse.FrontEnds.Http.Problems;
 using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.FrontEnds.Http.Topics;
 using StreamHouse.Services.Security;
@@ -62,10 +61,10 @@ internal static class MirrorEndpoints
     }
 
     private static async Task<IResult> PauseAsync(string topic, HttpContext context, CancellationToken ct) =>
-        ResultOf(await WithoutBody(context).PauseAsync(topic, ct));
+        ResultOf(await context.Changes().Mirrors.PauseAsync(topic, ct));
 
     private static async Task<IResult> ResumeAsync(string topic, HttpContext context, CancellationToken ct) =>
-        ResultOf(await WithoutBody(context).ResumeAsync(topic, ct));
+        ResultOf(await context.Changes().Mirrors.ResumeAsync(topic, ct));
 
     private static async Task<IResult> LimitAsync(string topic, HttpContext context, CancellationToken ct)
     {
@@ -86,7 +85,7 @@ internal static class MirrorEndpoints
     }
 
     private static async Task<IResult> ResetAsync(string topic, HttpContext context, CancellationToken ct) =>
-        ResultOf(await WithoutBody(context).ResetAsync(topic, ct));
+        ResultOf(await context.Changes().Mirrors.ResetAsync(topic, ct));
 
     private static async Task<IResult> FailBackAsync(string topic, HttpContext context, CancellationToken ct)
     {
@@ -109,12 +108,6 @@ internal static class MirrorEndpoints
         await context.Changes().Mirrors.DeletePatternAsync(link, pattern, ct);
         return Results.NoContent();
     }
-
-    // A page of any site can make a browser send a POST, but not with this content type. A server without logins has no other protection.
-    private static CheckedMirrors WithoutBody(HttpContext context) =>
-        context.Request.Headers.Origin.Count == 0 || context.Request.HasJsonContentType()
-            ? context.Changes().Mirrors
-            : throw new BadHttpRequestException(ProblemMiddleware.UnsupportedType, StatusCodes.Status415UnsupportedMediaType);
 
     private static IResult ResultOf(MirrorStatus mirror) => Results.Json(MirrorDetails.Of(mirror), ApiJson.Context.MirrorDetails);
 

@@ -11,11 +11,10 @@ namespace StreamHouse.FrontEnds.Http.Requests;
 /// <summary>Reads JSON bodies of administrative requests.</summary>
 internal static partial class JsonBody
 {
-    /// <summary>Reads a body that may be missing. A browser must still name JSON, because any web page can send a bare POST.</summary>
+    /// <summary>Reads a body that may be missing.</summary>
     public static Task<T> ReadOptionalAsync<T>(HttpContext context, JsonTypeInfo<T> type)
         where T : class, new() =>
-        (context.Request.ContentLength == 0 || context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false })
-        && (context.Request.Headers.Origin.Count == 0 || context.Request.HasJsonContentType())
+        context.Request.ContentLength == 0 || context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false }
             ? Task.FromResult(new T()) : ReadAsync(context, type);
 
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.InvalidRequest"/>: a field is invalid, unknown or missing.</exception>

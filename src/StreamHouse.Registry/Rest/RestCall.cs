@@ -58,9 +58,8 @@ internal sealed class RestCall(HttpContext context, RegistryParts parts, string?
     /// <summary>Reads the body. The server counts its memory until <paramref name="use"/> has ended.</summary>
     public async Task WithBodyAsync(Func<RestBody, Task> use)
     {
-        // A page of another site can send a body without a type, or as text, without asking first.
         string? type = context.Request.ContentType?.Split(';')[0].Trim();
-        if (type is null ? context.Request.Headers.Origin.Count > 0 : !BodyTypes.Contains(type, StringComparer.OrdinalIgnoreCase))
+        if (type is not null && !BodyTypes.Contains(type, StringComparer.OrdinalIgnoreCase))
         {
             throw new BadHttpRequestException($"Set the header Content-Type: {RestResponse.ContentType}.", StatusCodes.Status415UnsupportedMediaType);
         }

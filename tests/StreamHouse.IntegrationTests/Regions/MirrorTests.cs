@@ -134,7 +134,7 @@ public sealed class MirrorTests
         (await west.SendAsync($"GET {Copy}")).GetProperty("mirrors")[0].GetProperty("partitions").GetArrayLength().ShouldBe(1);
         await west.SendAsync("DELETE /v1/mirrors?link=east&pattern=none.*", HttpStatusCode.NoContent);
 
-        await west.SendAsync($"POST {Copy}/pause", HttpStatusCode.UnsupportedMediaType, origin: "https://elsewhere.example");
+        await west.SendAsync($"POST {Copy}/pause", HttpStatusCode.Forbidden, origin: "https://elsewhere.example");
         Text(await west.SendAsync($"POST {Copy}/pause"), "state").ShouldBe("paused");
         Text(await west.SendAsync($"POST {Copy}/resume"), "state").ShouldNotBe("paused");
         Text(await west.SendAsync($$"""POST {{Copy}}/limit {"bytesPerSecond":70000}"""), "bytesPerSecond").ShouldBe("70000");

@@ -75,7 +75,7 @@ public sealed class QueueEndpointTests : HandlerRig
         {
             (await CallAsync(request, status))["detail"]!.ToString().ShouldContain(text);
         }
-        await CallAsync("POST q/receive", 415, origin: "null");
+        await CallAsync("POST q/receive", 403, origin: "null");
         (await Client.Queues.ListAsync(ct: Ct)).Single().Group.ShouldBe("q");
     }
 
