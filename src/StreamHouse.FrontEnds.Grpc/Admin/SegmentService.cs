@@ -18,7 +18,7 @@ internal sealed class SegmentService(IBroker broker)
         int size = AdminService.PageSize(request.PageSize);
         (int partition, long offset) = request.PageToken.Length == 0
             ? (request.HasPartition ? request.Partition : 0, request.FromOffset)
-            : ParseToken(request.PageToken);
+            : ParseToken(request.PageToken, topic);
         int last = request.HasPartition ? partition : topic.Partitions - 1;
         ListSegmentsResponse response = new();
         for (; partition <= last; partition++, offset = request.FromOffset)
@@ -29,7 +29,7 @@ internal sealed class SegmentService(IBroker broker)
             response.Segments.AddRange(rows.Take(room).Select(AdminMessages.Of));
             if (rows.Count > room)
             {
-                response.NextPageToken = string.Create(CultureInfo.InvariantCulture, $"{partition}:{rows[room].BaseOffset}");
+                response.NextPageToken = string.Create(CultureInfo.InvariantCulture, $"{partition}:{rows[room].BaseOffset}:{topic.Id.Value:N}");
                 break;
             }
         }
@@ -47,14 +47,13 @@ internal sealed class SegmentService(IBroker broker)
         return new ReadObjectResponse { Data = UnsafeByteOperations.UnsafeWrap(part.AsMemory(0, read)) };
     }
 
-    private static (int Partition, long Offset) ParseToken(string token)
-    {
-        int colon = token.IndexOf(':', StringComparison.Ordinal);
-        return colon > 0
-            && int.TryParse(token.AsSpan(0, colon), NumberStyles.None, CultureInfo.InvariantCulture, out int partition)
-            && long.TryParse(token.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out long offset)
+    private static (int Partition, long Offset) ParseToken(string token, TopicDescription topic) =>
+        token.Split(':') is [string partitionText, string offsetText, string topicId]
+        && topicId == topic.Id.Value.ToString("N")
+        && int.TryParse(partitionText, NumberStyles.None, CultureInfo.InvariantCulture, out int partition)
+        && long.TryParse(offsetText, NumberStyles.None, CultureInfo.InvariantCulture, out long offset)
             ? (partition, offset)
             : throw new BrokerException(
-                BrokerErrorCode.InvalidRequest, $"page_token '{token}' is invalid. Use the next_page_token of the previous response.");
-    }
+                BrokerErrorCode.InvalidRequest,
+                $"page_token '{token}' is invalid, or its topic was deleted. Use the next_page_token of the previous response, or begin again.");
 }

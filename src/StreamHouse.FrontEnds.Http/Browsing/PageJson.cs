@@ -31,9 +31,7 @@ internal static class PageJson
     {
         if (!context.Response.HasStarted)
         {
-            context.Response.ContentType = contentType;
-            context.Response.Headers.CacheControl = "no-store";
-            context.Response.Headers.XContentTypeOptions = "nosniff";
+            context.Response.BeginStream(contentType);
         }
         using PooledWriter bytes = new();
         write(bytes);

@@ -28,8 +28,7 @@ internal sealed class ClusterEventsEndpoint(
     {
         using EventStreams.Place place = streams.Enter();
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, lifetime.ApplicationStopping);
-        context.Response.ContentType = "text/event-stream";
-        context.Response.Headers.CacheControl = "no-store";
+        context.Response.BeginStream("text/event-stream");
         try
         {
             long sentAt = clock.GetTimestamp();

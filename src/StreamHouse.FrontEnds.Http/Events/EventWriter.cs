@@ -67,7 +67,19 @@ internal sealed class EventWriter(EventPositions positions, FieldEncodings encod
     /// <summary>Sets the client's delay before it reconnects.</summary>
     public void WriteRetry() => _output.Write("retry: 2000\n\n"u8);
 
-    public void WriteHeartbeat() => _output.Write(": heartbeat\n\n"u8);
+    /// <summary>Gives the client an id without an event. Otherwise a reconnect before the first record would start anew.</summary>
+    public void WritePosition()
+    {
+        _output.Write("id: "u8);
+        positions.WriteId(_output);
+        _output.Write("\n\n"u8);
+    }
+
+    public void WriteHeartbeat()
+    {
+        _output.Write(": heartbeat\n"u8);
+        WritePosition();
+    }
 
     public void Dispose()
     {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
@@ -18,8 +19,13 @@ using StreamHouse.Services.Security.Web;
 
 namespace StreamHouse.FrontEnds.Http.Events;
 
-/// <summary>Data of a <c>gap</c> event: the records from <c>From</c> up to <c>To</c> were deleted before the stream reached them.</summary>
-internal sealed record EventGap(int Partition, long From, long To);
+/// <summary>Data of a <c>gap</c> event: the stream could not continue at <c>From</c>, and continues at <c>To</c>.</summary>
+internal sealed record EventGap(int Partition, long From, long To)
+{
+    /// <summary>True if the offsets from <c>To</c> on now belong to other records. Otherwise the records in between were deleted.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Replaced { get; init; }
+}
 
 /// <summary>Data of an <c>elsewhere</c> event: partitions that the stream does not follow, because other servers lead them.</summary>
 internal sealed record EventElsewhere(IReadOnlyList<PartitionElsewhere> Partitions);
@@ -52,17 +58,27 @@ internal sealed class EventsEndpoint(
         int[] followed = EventPositions.ParsePartitions(partitions, topic, options.EventPartitionsMax);
         using EventStreams.Place place = streams.Enter();
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, lifetime.ApplicationStopping);
-        List<PartitionElsewhere> elsewhere = await FindElsewhereAsync(topic, followed, isResumed: context.Request.Headers.ContainsKey("Last-Event-ID"));
-        EventPositions positions = await FindPositionsAsync(context.Request, topic, followed, elsewhere, start, ending.Token);
+        string? lastId = context.Request.Headers["Last-Event-ID"];
+        EventStart beginning = new(broker, topic, start, string.IsNullOrEmpty(lastId) ? null : EventId.Parse(lastId));
+        List<PartitionElsewhere> elsewhere = await FindElsewhereAsync(topic, followed, isResumed: lastId is not null);
+        EventPositions positions = await beginning.FindAsync(followed, elsewhere, ending.Token);
         using var events = new EventWriter(positions, encodings);
-        context.Response.ContentType = "text/event-stream";
-        context.Response.Headers.CacheControl = "no-store";
+        context.Response.BeginStream("text/event-stream");
         events.WriteRetry();
+        foreach (EventGap gap in beginning.IsOfOtherTopic ? beginning.GapsOfOtherTopic(followed) : [])
+        {
+            WriteGap(gap, events);
+        }
         Leave(elsewhere, positions, events);
+        events.WritePosition();
         try
         {
+            bool canRead = await RewindAsync(context, topic, beginning, positions, events, ending.Token);
             await SendAsync(context, events, ending.Token);
-            await PumpAsync(context, topic, positions, events, ending.Token);
+            if (canRead)
+            {
+                await PumpAsync(context, topic, positions, events, ending.Token);
+            }
         }
         catch (OperationCanceledException) when (ending.IsCancellationRequested)
         {
@@ -90,24 +106,30 @@ internal sealed class EventsEndpoint(
             };
     }
 
-    private async Task<EventPositions> FindPositionsAsync(
-        HttpRequest request, TopicDescription topic, int[] partitions, List<PartitionElsewhere> elsewhere, StartPosition start, CancellationToken ct)
+    // Moves back to where the log differs from what the client has read. Returns false if the client must reconnect to find that out.
+    private async Task<bool> RewindAsync(
+        HttpContext context, TopicDescription topic, EventStart beginning, EventPositions positions, EventWriter events, CancellationToken ct)
     {
-        string? lastId = request.Headers["Last-Event-ID"];
-        Dictionary<int, long> resumed = string.IsNullOrEmpty(lastId) ? [] : EventPositions.ParseId(lastId);
-        var offsets = new long[partitions.Length];
-        for (int i = 0; i < partitions.Length; i++)
+        foreach (int index in positions.Followed)
         {
-            int partition = partitions[i];
-
-            // A partition missing from the id was added while the client was away. The client needs all its records.
-            offsets[i] = resumed.Count > 0 ? resumed.GetValueOrDefault(partition) : EventPositions.Unknown;
-            if (offsets[i] == EventPositions.Unknown && !elsewhere.Exists(e => e.Partition == partition))
+            int partition = positions.Partition(index);
+            try
             {
-                offsets[i] = await start.FindAsync(broker, new TopicPartition(topic.Id, partition), ct);
+                if (await beginning.FindDivergenceAsync(partition, ct) is { } common)
+                {
+                    EventGap gap = new(partition, positions[index], common) { Replaced = true };
+                    positions[index] = common;
+                    positions.SetEpoch(index, EventPosition.Unknown);
+                    WriteGap(gap, events);
+                }
+            }
+            catch (BrokerException e)
+            {
+                WriteError(context, e.Code, e.Message, new TopicPartition(topic.Id, partition), events);
+                return false;
             }
         }
-        return new EventPositions(partitions, offsets);
+        return true;
     }
 
     private async Task PumpAsync(HttpContext context, TopicDescription topic, EventPositions positions, EventWriter events, CancellationToken ct)
@@ -177,7 +199,10 @@ internal sealed class EventsEndpoint(
             int index = positions.Followed[i];
             if (fetch.Error == BrokerErrorCode.OffsetOutOfRange && fetch.LogStartOffset > positions[index])
             {
-                WriteGap(fetch.LogStartOffset, index, positions, events);
+                // Retention deleted records before the client read them. Continue, because every reconnect would meet the same error.
+                EventGap gap = new(positions.Partition(index), positions[index], fetch.LogStartOffset);
+                positions[index] = gap.To;
+                WriteGap(gap, events);
                 continue;
             }
             if (fetch.Error == BrokerErrorCode.NotLeader && broker.FindLeader(fetch.Partition, BoundListener.Http) is { } leader)
@@ -197,6 +222,7 @@ internal sealed class EventsEndpoint(
             try
             {
                 events.Begin(index);
+                positions.SetEpoch(index, fetch.LeaderEpoch);
                 positions[index] = FetchedRecords.ReadInto(fetch, positions[index], reader, events);
             }
             catch (BrokerException e)
@@ -220,13 +246,8 @@ internal sealed class EventsEndpoint(
         }
     }
 
-    // Retention deleted records before the client read them. Report the gap and continue, because every reconnect would meet the same error.
-    private static void WriteGap(long logStart, int index, EventPositions positions, EventWriter events)
-    {
-        var gap = new EventGap(positions.Partition(index), positions[index], logStart);
-        positions[index] = logStart;
+    private static void WriteGap(EventGap gap, EventWriter events) =>
         events.WriteEvent("gap", JsonSerializer.SerializeToUtf8Bytes(gap, ApiJson.Context.EventGap));
-    }
 
     private void WriteError(HttpContext context, BrokerErrorCode code, string message, TopicPartition partition, EventWriter events)
     {

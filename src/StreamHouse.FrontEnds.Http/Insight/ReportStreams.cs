@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using StreamHouse.Contracts.Insight;
 using StreamHouse.FrontEnds.Http.Events;
+using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.Services.Security.Rights;
 using StreamHouse.Services.Security.Web;
 
@@ -24,8 +25,7 @@ internal sealed class ReportStreams(HttpApiOptions options, EventStreams streams
         {
             // Read before the headers are set, so that an invalid parameter gets a problem document.
             string report = JsonSerializer.Serialize(await read(ending.Token), json);
-            context.Response.ContentType = "text/event-stream";
-            context.Response.Headers.CacheControl = "no-store";
+            context.Response.BeginStream("text/event-stream");
             (string? sent, long sentAt) = (null, clock.GetTimestamp());
             while (!context.Caller().HasEnded && (right is null || context.Caller().Check(right)))
             {

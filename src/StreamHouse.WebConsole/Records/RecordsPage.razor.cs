@@ -11,6 +11,7 @@ namespace StreamHouse.WebConsole.Records;
 public sealed partial class RecordsPage
 {
     private const int OpenBytesMax = 256 * 1024;
+    private const int TopicMarkChars = 8;
 
     private static readonly string[] Orders = ["Newest", "Oldest", "Live"], Views = ["Decoded", "Text", "Hex", "MessagePack"];
 
@@ -24,6 +25,7 @@ public sealed partial class RecordsPage
     private RecordFeed? _feed;
     private CancellationTokenSource? _running;
     private RecordRules? _rules;
+    private string? _topicMark;
     private BrowsedRecord? _open;
     private RecordPosition? _lookedUp;
     private ElementReference _heading;
@@ -69,6 +71,9 @@ public sealed partial class RecordsPage
 
     private RecordPosition? OpenPosition { get; set; }
 
+    // A link to a record ends with a part of its topic's id, because a later topic of the same name has another record there.
+    private bool IsLinkToOtherTopic => Record?.Split('-') is [_, _, var mark] && mark != _topicMark;
+
     private RecordsScript Script => field ??= new(Browser, Snackbar);
 
     private ValueDecoding Decoding =>
@@ -110,7 +115,7 @@ public sealed partial class RecordsPage
             Partitions = Partitions, Offset = Offset, Since = Since, Until = Until,
             ExactKey = Exact is not null, IgnoreCase = AnyCase is not null,
         };
-        OpenPosition = Record?.Split('-') is [var p, var o] && int.TryParse(p, out int partition) && long.TryParse(o, out long offset)
+        OpenPosition = Record?.Split('-') is [var p, var o, ..] && int.TryParse(p, out int partition) && long.TryParse(o, out long offset)
             ? new RecordPosition(partition, offset) : null;
         return base.OnParametersSetAsync();
     }
@@ -128,6 +133,7 @@ public sealed partial class RecordsPage
                 Order = Order switch { "oldest" => RecordOrder.Oldest, "live" => RecordOrder.Live, _ => RecordOrder.Newest }, Decoding = Decoding,
             };
             _rules = await Client.Records.GetRulesAsync(Topic, ct);
+            _topicMark = (await Client.Admin.GetTopicAsync(Topic, ct)).Topic.Id.ToString("N")[^TopicMarkChars..];
             ct.ThrowIfCancellationRequested();
             _mayReplay = Session.MayAny(AccessOperation.Write, AccessResource.Topic);
             (_query, _marks, _round) = (query, _form.ToMarks(), _round + 1);
@@ -136,8 +142,8 @@ public sealed partial class RecordsPage
             Run();
         }
         RecordPosition? position = OpenPosition;
-        _open =
-            position is null ? null : await Client.Records.LookupAsync(Topic, [position.Value], Decoding, OpenBytesMax, ct).FirstOrDefaultAsync(ct);
+        _open = position is null || IsLinkToOtherTopic
+            ? null : await Client.Records.LookupAsync(Topic, [position.Value], Decoding, OpenBytesMax, ct).FirstOrDefaultAsync(ct);
         _lookedUp = position;
     }
 
@@ -197,7 +203,7 @@ public sealed partial class RecordsPage
     private void Open(RecordPosition position)
     {
         _mustFocus = true;
-        SetQuery("record", $"{position.Partition}-{position.Offset}");
+        SetQuery("record", $"{position.Partition}-{position.Offset}-{_topicMark}");
     }
 
     private void Toggle(RecordPosition position)

@@ -14,6 +14,22 @@ public sealed class RecordsPageTests(ConsoleFixture fixture) : BrowserTest(fixtu
     private static readonly string[] Cities = ["Lisbon", "Osaka", "Nairobi", "Quito", "Tallinn"];
 
     [Fact]
+    public async Task A_link_to_a_record_does_not_show_that_of_a_later_topic()
+    {
+        await CreateAsync("linked", 1, 1, _ => "first topic");
+        ConsoleTab tab = await OpenAsync("/topics/linked/records");
+        await tab.Button("Open offset 0 of partition 0").ClickAsync();
+        await Expect(tab.Field("Record")).ToContainTextAsync("first topic");
+        string link = new Uri(tab.Page.Url).PathAndQuery;
+        await Client.Admin.DeleteTopicAsync("linked");
+        await CreateAsync("linked", 1, 1, _ => "second topic");
+
+        await tab.GoToAsync(link);
+
+        await Expect(tab.Field("Record")).ToContainTextAsync("an earlier topic of this name");
+    }
+
+    [Fact]
     public async Task Records_are_browsed_searched_opened_copied_downloaded_and_replayed()
     {
         await CreateAsync("shop.payments", 3, 140, Payment);
@@ -42,7 +58,7 @@ public sealed class RecordsPageTests(ConsoleFixture fixture) : BrowserTest(fixtu
         await tab.Button("Open offset 46 of partition 0").ClickAsync();
         ILocator value = tab.Field("Value");
         await Expect(value.GetByText("\"anna138@example.org\"")).ToBeVisibleAsync();
-        await Expect(tab.Page).ToHaveURLAsync(new Regex("record=0-46"));
+        await Expect(tab.Page).ToHaveURLAsync(new Regex("record=0-46-[0-9a-f]{8}"));
         await tab.InspectAsync("records");
         await value.GetByText("customer:").ClickAsync();
         await Expect(value.GetByText("\"anna138@example.org\"")).ToBeHiddenAsync();

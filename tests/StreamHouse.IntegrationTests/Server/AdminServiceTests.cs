@@ -215,6 +215,10 @@ public sealed class AdminServiceTests(SharedServer server) : IClassFixture<Share
         ListSegmentsResponse one = await CallAsync(AdminService.ListSegments, new ListSegmentsRequest { Topic = topic, Partition = 0, FromOffset = 3 });
         one.Segments.Select(s => s.BaseOffset).ShouldBe([2L, 4L]);
         (await RefusalAsync(AdminService.ListSegments, new ListSegmentsRequest { Topic = topic, PageToken = "bent" })).StatusCode.ShouldBe(StatusCode.InvalidArgument);
+
+        string token = (await CallAsync(AdminService.ListSegments, new ListSegmentsRequest { Topic = topic, PageSize = 1 })).NextPageToken;
+        ListSegmentsRequest ofOtherTopic = new() { Topic = await _channel.CreateTopicAsync(partitions: 2), PageToken = token };
+        (await RefusalAsync(AdminService.ListSegments, ofOtherTopic)).StatusCode.ShouldBe(StatusCode.InvalidArgument);
     }
 
     [Fact]

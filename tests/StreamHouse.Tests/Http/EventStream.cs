@@ -13,16 +13,20 @@ internal sealed class EventStream : IAsyncDisposable
         _reader = new StreamReader(stream);
     }
 
-    public static async Task<EventStream> OpenAsync(HttpTestServer server, string path, string? lastEventId = null)
+    public static Task<EventStream> OpenAsync(HttpTestServer server, string path, string? lastEventId = null) =>
+        OpenAsync(server.Client, path, lastEventId);
+
+    public static async Task<EventStream> OpenAsync(HttpClient client, string path, string? lastEventId = null)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, path);
         if (lastEventId is not null)
         {
             request.Headers.Add("Last-Event-ID", lastEventId);
         }
-        HttpResponseMessage response = await server.Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        HttpResponseMessage response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
         response.StatusCode.ShouldBe(System.Net.HttpStatusCode.OK);
         response.Content.Headers.ContentType!.MediaType.ShouldBe("text/event-stream");
+        response.Headers.GetValues("X-Accel-Buffering").ShouldBe(["no"]);
         return new EventStream(response, await response.Content.ReadAsStreamAsync());
     }
 
@@ -76,6 +80,9 @@ internal sealed class EventStream : IAsyncDisposable
 internal sealed record ServerEvent(string Id, string Kind, string Data)
 {
     public System.Text.Json.Nodes.JsonNode Json => System.Text.Json.Nodes.JsonNode.Parse(Data)!;
+
+    /// <summary>The partitions and offsets in the id.</summary>
+    public string Offsets => string.Join(',', Id.Split('@')[0].Split(',').Select(position => position[..position.LastIndexOf(':')]));
 
     public string Value => (string)Json["value"]!;
 }

@@ -19,10 +19,10 @@ public sealed class EventsEndpointTests : HttpApiTest
         await Eventually.TrueAsync(() => Broker.WaitingFetches == 1);
         await ProduceAsync(1, "one");
         ServerEvent first = (await events.ReadAsync())!;
-        (first.Kind, first.Value, (int)first.Json["partition"]!, first.Id).ShouldBe(("message", "one", 1, "0:1,1:1"));
+        (first.Kind, first.Value, (int)first.Json["partition"]!, first.Offsets).ShouldBe(("message", "one", 1, "0:1,1:1"));
         await ProduceAsync(0, "two");
         ServerEvent second = (await events.ReadAsync())!;
-        (second.Value, (int)second.Json["partition"]!, second.Id).ShouldBe(("two", 0, "0:2,1:1"));
+        (second.Value, (int)second.Json["partition"]!, second.Offsets).ShouldBe(("two", 0, "0:2,1:1"));
     }
 
     [Fact]
@@ -103,7 +103,7 @@ public sealed class EventsEndpointTests : HttpApiTest
         ((long)deleted.Json["logStartOffset"]!).ShouldBe(2);
         await using EventStream events = await EventStream.OpenAsync(Server, "/v1/topics/t/events", "0:1");
         ServerEvent gap = (await events.ReadAsync())!;
-        (gap.Kind, gap.Id, gap.Data).ShouldBe(("gap", "0:2", """{"partition":0,"from":1,"to":2}"""));
+        (gap.Kind, gap.Offsets, gap.Data).ShouldBe(("gap", "0:2", """{"partition":0,"from":1,"to":2}"""));
         (await events.ReadAsync())!.Value.ShouldBe("kept");
     }
 
@@ -159,6 +159,7 @@ public sealed class EventsEndpointTests : HttpApiTest
     [InlineData("", null, HttpStatusCode.BadRequest, BrokerErrorCode.InvalidRequest, "3 partitions")]
     [InlineData("partitions=0", "abc", HttpStatusCode.BadRequest, BrokerErrorCode.InvalidRequest, "'Last-Event-ID'")]
     [InlineData("partitions=0", "0:-2", HttpStatusCode.BadRequest, BrokerErrorCode.InvalidRequest, "'Last-Event-ID'")]
+    [InlineData("partitions=0", "0:1:1@x", HttpStatusCode.BadRequest, BrokerErrorCode.InvalidRequest, "'Last-Event-ID'")]
     [InlineData("partitions=0", "0:1,0:2", HttpStatusCode.BadRequest, BrokerErrorCode.InvalidRequest, "'Last-Event-ID'")]
     [InlineData("partitions=0&from=now", null, HttpStatusCode.BadRequest, BrokerErrorCode.InvalidRequest, "'from'")]
     [InlineData("partitions=0&encoding=hex", null, HttpStatusCode.BadRequest, BrokerErrorCode.InvalidRequest, "'encoding'")]

@@ -1,0 +1,49 @@
+using System.Globalization;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.FrontEnds.Http.Requests;
+
+namespace StreamHouse.FrontEnds.Http.Events;
+
+/// <summary>The next offset of a partition, and the leader epoch in which the stream reached it.</summary>
+internal readonly record struct EventPosition(long Offset, long Epoch)
+{
+    /// <summary>The offset of a partition that other servers have led since the client's first request. Also an epoch that is not known.</summary>
+    public const long Unknown = -1;
+}
+
+/// <summary>
+/// A parsed Last-Event-ID, such as <c>0:15:3,2:7:3@TOPIC</c>. The topic's id and the epochs name the history that the offsets belong to.
+/// A client can also write one itself, with only partitions and offsets.
+/// </summary>
+internal sealed record EventId(Dictionary<int, EventPosition> Positions, TopicId? Topic)
+{
+    public static EventId Parse(string id)
+    {
+        string[] halves = id.Split('@', 2);
+        TopicId? topic = null;
+        if (halves is [_, string text])
+        {
+            topic = Guid.TryParseExact(text, "N", out Guid parsed) ? new TopicId(parsed) : throw Invalid(id);
+        }
+        Dictionary<int, EventPosition> positions = [];
+        foreach (string[] parts in halves[0].Split(',').Select(position => position.Split(':')))
+        {
+            long epoch = EventPosition.Unknown;
+            if (parts.Length is not (2 or 3)
+                || !int.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out int partition)
+                || !TryParse(parts[1], out long offset)
+                || (parts.Length == 3 && !TryParse(parts[2], out epoch))
+                || !positions.TryAdd(partition, new EventPosition(offset, epoch)))
+            {
+                throw Invalid(id);
+            }
+        }
+        return new EventId(positions, topic);
+    }
+
+    private static bool TryParse(string text, out long number) =>
+        long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out number) && number >= EventPosition.Unknown;
+
+    private static Exception Invalid(string id) =>
+        Arguments.Invalid($"'Last-Event-ID' is '{id}'. It must be the id of an event, or a list such as 0:15,1:7 (partition:next offset).");
+}
