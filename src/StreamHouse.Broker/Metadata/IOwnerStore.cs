@@ -43,6 +43,9 @@ public interface IOwnerStore
     Task<bool> FinishTakeOverAsync(Guid taker, long milestone, CancellationToken ct);
 }
 
+/// <summary>The database has failed over to a standby that may lack commits. Only a repair makes it the owner of the bucket again.</summary>
+public sealed class LossyFailoverException(string message) : IOException(message);
+
 /// <summary>What a database knows about itself.</summary>
 /// <param name="ClusterId">The cluster.</param>
 /// <param name="Milestone">The number of the newest milestone.</param>
@@ -91,6 +94,9 @@ public sealed record OwnerState(Guid ClusterId, long Milestone, string Identity,
 
     /// <summary>The database's clock. Null if an older program has answered.</summary>
     public DateTimeOffset? Now { get; init; }
+
+    /// <summary>Whether replication is not synchronous, and the operator has not accepted that a failover loses changes.</summary>
+    public bool DistrustsFailovers { get; init; }
 
     /// <summary>Whether no server has stored the current timeline yet.</summary>
     public bool HasNewTimeline => Timeline != 0 && Timeline != StoredTimeline;

@@ -21,13 +21,13 @@ internal static class PostgresFindings
                 "Remove it from DATABASE_URL."),
             _ => new("durability", StoreVerdict.Holds, "Commits wait for the disk."),
         };
-        yield return (connection.ReplicatesSynchronously(), url.Hosts.Count) switch
+        yield return (connection.ReplicatesSynchronously(), ReplicationWatch.FindStandby(connection, url.Hosts.Count)) switch
         {
             (true, _) => new("replication", StoreVerdict.Holds, "Commits wait for a standby."),
-            (false, 1) => new("replication", StoreVerdict.Holds, "DATABASE_URL names one host, and commits wait for no standby."),
-            _ => new(
+            (false, null) => new("replication", StoreVerdict.Holds, "DATABASE_URL names one host, which has no standby."),
+            (false, var standby) => new(
                 "replication", options.AllowLossyFailover ? StoreVerdict.Warning : StoreVerdict.Fails,
-                "DATABASE_URL names several hosts, but commits wait for no standby. A failover can lose acknowledged records.",
+                $"{standby}, but commits wait for no standby. A failover can lose acknowledged records.",
                 ReplicationWatch.Advice),
         };
         yield return connection.History is { Installation: not 0, Timeline: not 0 }

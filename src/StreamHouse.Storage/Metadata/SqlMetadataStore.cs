@@ -132,7 +132,10 @@ public sealed partial class SqlMetadataStore : IMetadataStore, IOwnerStore, IAcc
     public Task<long> RaiseMilestoneAsync(CancellationToken ct) => _sql.WriteAsync(ClusterSql.RaiseMilestone, ct);
 
     /// <inheritdoc/>
-    public Task<OwnerState?> ReadOwnerAsync(TopicPartition? partition, CancellationToken ct) => _sql.QueryAsync(s => OwnerSql.Read(s, partition), ct);
+    public Task<OwnerState?> ReadOwnerAsync(TopicPartition? partition, CancellationToken ct) => _sql.QueryAsync(
+        session => OwnerSql.Read(session, partition) is { } state
+            ? state with { DistrustsFailovers = _sql is PostgresExecutor { TrustsFailovers: false } } : null,
+        ct);
 
     /// <inheritdoc/>
     public Task StoreTimelineAsync(CancellationToken ct) => _sql.WriteAsync(OwnerSql.StoreTimeline, ct);

@@ -125,7 +125,7 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
     {
         using SwitchProxy proxy = new(_primary);
         await using Pooler pooler = await Pooler.StartAsync(proxy.Port);
-        PostgresOptions options = new() { Url = pooler.Url("postgres") + "?options=-c%20synchronous_commit%3Dlocal" };
+        PostgresOptions options = new() { Url = pooler.Url("postgres") + "?options=-c%20synchronous_commit%3Dlocal", AllowLossyFailover = true };
         await using SqlMetadataStore lossy = await SqlMetadataStore.OpenPostgresAsync(options, NullLogger<SqlMetadataStore>.Instance, Ct);
         await PromoteAsync();
         proxy.SwitchTo(_standby);
@@ -258,7 +258,8 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
     private static string Connect(int port) => $"Host=127.0.0.1;Port={port};Username=streamhouse;Database=postgres";
 
     private static Task<SqlMetadataStore> OpenAsync(SwitchProxy proxy, string parameters = "") => SqlMetadataStore.OpenPostgresAsync(
-        new PostgresOptions { Url = $"postgres://streamhouse@127.0.0.1:{proxy.Port}/postgres{parameters}" }, NullLogger<SqlMetadataStore>.Instance, Ct);
+        new PostgresOptions { Url = $"postgres://streamhouse@127.0.0.1:{proxy.Port}/postgres{parameters}", AllowLossyFailover = true },
+        NullLogger<SqlMetadataStore>.Instance, Ct);
 
     private Task<SqlMetadataStore> OpenAsync(bool allowLossyFailover = false, TimeSpan? callTimeout = null) => SqlMetadataStore.OpenPostgresAsync(
         new PostgresOptions

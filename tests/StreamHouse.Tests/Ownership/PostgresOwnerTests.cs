@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Recovery.Ownership;
+using StreamHouse.Contracts;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.Metadata.Postgres;
 using StreamHouse.Tests.Support;
@@ -137,12 +138,12 @@ public sealed class PostgresOwnerTests : IAsyncDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Promoted_standby_needs_no_setting_unless_it_is_a_recovery_to_an_earlier_point(bool isRecovery)
+    public async Task Promoted_asynchronous_standby_needs_a_repair_unless_the_servers_had_stopped(bool isRecovery)
     {
         string primary = await PostgresServer.ScriptAsync("start", Primary);
         OwnerServer before = await _rig.StartAsync(await OpenAsync(primary), isRecovery ? Slow : Fast);
         await before.AppendAsync("a");
-        await (isRecovery ? Task.CompletedTask : before.KillAsync());
+        await (isRecovery ? Task.CompletedTask : before.StopAsync());
         string standby = await PostgresServer.ScriptAsync("standby", Second, $"{new Uri(primary).Port}");
         await PostgresServer.ScriptAsync("promote", Second);
         if (isRecovery)
@@ -153,6 +154,10 @@ public sealed class PostgresOwnerTests : IAsyncDisposable
             _rig.Objects.SetLastModified(_rig.Milestones[^1], DateTimeOffset.UtcNow - TimeSpan.FromHours(1));
         }
         SqlMetadataStore promoted = await OpenAsync(standby);
+        if (isRecovery)
+        {
+            (await _rig.RefusalAsync(promoted, Fast)).ShouldContain("may lack their last commits");
+        }
 
         OwnerServer after = await _rig.StartAsync(promoted, Fast with { AcceptOldMetadata = isRecovery });
 
@@ -161,6 +166,32 @@ public sealed class PostgresOwnerTests : IAsyncDisposable
         await _rig.NextMilestoneAsync();
         OwnerState state = (await promoted.ReadOwnerAsync(null, Ct))!;
         (state.StoredTimeline, state.Milestone / OwnerState.EraLength).ShouldBe((2, isRecovery ? 1 : 0));
+    }
+
+    [Fact]
+    public async Task Asynchronous_standby_behind_one_name_refuses_a_start_and_its_promotion_demands_a_repair()
+    {
+        string primary = await PostgresServer.ScriptAsync("start", Primary);
+        await ShellAsync($"psql -Xq {primary} -c 'CREATE ROLE plain LOGIN; GRANT CREATE ON SCHEMA public TO plain'");
+        using SwitchProxy proxy = new(new Uri(primary).Port);
+        string url = $"postgres://plain@127.0.0.1:{proxy.Port}/postgres";
+        SqlMetadataStore database = await OpenAsync(url);
+        OwnerServer server = await _rig.StartAsync(database, Slow);
+        await server.AppendAsync("a");
+        string standby = await PostgresServer.ScriptAsync("standby", Second, $"{new Uri(primary).Port}");
+        await Eventually.TrueAsync(async () => await PostgresServer.QueryAsync(
+            $"Host=127.0.0.1;Port={proxy.Port};Username=streamhouse;Database=postgres", "SELECT count(*) > 0 FROM pg_stat_replication") is true);
+
+        string refusal = (await Should.ThrowAsync<BrokerException>(() => OpenAsync(url))).Message;
+        refusal.ShouldContain("has a standby");
+        refusal.ShouldContain("Postgres:AllowLossyFailover");
+
+        await PostgresServer.ScriptAsync("promote", Second);
+        proxy.SwitchTo(new Uri(standby).Port);
+        server.Metadata.Failing.SetResult(await database.Failed.WaitAsync(Eventually.Limit, Ct));
+        (await server.FailureAsync()).ShouldBeOfType<OwnershipLostException>();
+        await server.KillAsync();
+        (await _rig.RefusalAsync(await OpenAsync(url), Slow)).ShouldContain("failed over without synchronous replication");
     }
 
     private static Task CopyAsync(string from, string to) =>

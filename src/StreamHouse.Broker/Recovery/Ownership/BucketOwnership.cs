@@ -12,9 +12,10 @@ public static class BucketOwnership
 {
     /// <summary>What an operator can do about a database that does not own its bucket.</summary>
     internal const string Choices =
-        "A failover to a standby needs no setting. "
+        "A failover to a synchronous standby needs no setting. "
         + "After pg_upgrade, or with a dump that was made after all servers had stopped, set Broker:DatabaseMoved for one start. "
-        + "After a restore, set Broker:AcceptOldMetadata for one start; records that the bucket cannot give back are then lost. "
+        + "After another failover or a restore, set Broker:AcceptOldMetadata for one start; "
+        + "records that the bucket cannot give back are then lost. "
         + "A copy cannot run beside the live fleet with any setting: give it a copy of the bucket too.";
 
     /// <summary>Compares a database with a bucket. Writes to neither.</summary>
@@ -74,7 +75,7 @@ public enum OwnerStanding
     /// <summary>It has another identity than the owner: it was restored from a dump, or upgraded.</summary>
     OtherDatabase,
 
-    /// <summary>The bucket has a later milestone.</summary>
+    /// <summary>The bucket has a later milestone, or an asynchronous standby was promoted while no server ran.</summary>
     OldMetadata,
 
     /// <summary>A running server has found that it does not own the bucket.</summary>

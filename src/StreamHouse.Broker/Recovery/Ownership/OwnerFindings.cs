@@ -12,8 +12,9 @@ internal sealed record OwnerFindings(OwnerState State, ListedMilestone? Newest, 
 
     public OwnerStanding Standing => State switch
     {
-        _ when Newest?.Number > State.Milestone => OwnerStanding.OldMetadata,
+        _ when HasLaterMilestone => OwnerStanding.OldMetadata,
         _ when State.StoredIdentity == OwnerState.Lost => OwnerStanding.Lost,
+        { IsSameDatabase: true } when HasUnseenFailover => OwnerStanding.OldMetadata,
         { IsSameDatabase: true } => OwnerStanding.Owner,
         _ => OwnerStanding.OtherDatabase,
     };
@@ -22,13 +23,21 @@ internal sealed record OwnerFindings(OwnerState State, ListedMilestone? Newest, 
     public string Reason => Standing switch
     {
         OwnerStanding.Owner => $"The database owns {Location}.",
-        OwnerStanding.OldMetadata => $"{DescribeLater(Newest!.Key, Location)} {PutBack}",
+        OwnerStanding.OldMetadata when HasLaterMilestone => $"{DescribeLater(Newest!.Key, Location)} {PutBack}",
+        OwnerStanding.OldMetadata =>
+            $"PostgreSQL has gone from timeline {State.StoredTimeline} to {State.Timeline} since the servers last ran, and does not replicate "
+            + "synchronously. It may lack their last commits. Broker:AcceptOldMetadata brings those records back from the bucket.",
         OwnerStanding.Lost when HasLostChanges => $"{DescribeIdentity(State)} {PutBack}",
         _ => DescribeIdentity(State),
     };
 
     /// <summary>Whether there is proof that the database lacks changes. Then only a repair makes it the owner.</summary>
     public bool HasLostChanges => Standing == OwnerStanding.OldMetadata || State.LostChanges is not null;
+
+    private bool HasLaterMilestone => Newest?.Number > State.Milestone;
+
+    // After a clean stop, the last commit is a milestone, which the bucket has too.
+    private bool HasUnseenFailover => State is { DistrustsFailovers: true, HasNewTimeline: true, StoredTimeline: not 0, IsStopped: false };
 
     /// <summary>Whether an unfinished take-over of this database has made a claim.</summary>
     public bool HasMade(EraClaim claim) => claim.Database == State.Identity && claim.TakeOverId == State.TakeOverId;

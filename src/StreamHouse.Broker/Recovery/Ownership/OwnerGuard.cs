@@ -195,6 +195,11 @@ internal sealed class OwnerGuard(OwnerServices services, OwnerState started)
         {
             // A failed check has left its verdict.
         }
+        if (distrust is LossyFailoverException)
+        {
+            // This process knows only its own commits. A server that has died with the primary may have lost some.
+            await LoseAsync(distrust.Message, hasLostChanges: true);
+        }
         return Volatile.Read(ref _verdict) is null ? distrust : await Failed;
     }
 

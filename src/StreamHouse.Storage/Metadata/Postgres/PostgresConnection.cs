@@ -82,6 +82,14 @@ internal sealed class PostgresConnection : IDisposable
         SELECT 1 WHERE current_setting('synchronous_standby_names') <> '' AND current_setting('synchronous_commit') NOT IN ('off', 'local')
         """)) is not null;
 
+    /// <summary>Counts the connected standbys. Logical replicas name a database, and the known tools for backups are never promoted.</summary>
+    public long CountStandbys() => Query(session => session.Scalar(
+        """
+        SELECT count(*) FROM pg_stat_replication r JOIN pg_stat_activity a ON a.pid = r.pid
+         WHERE a.datid IS NULL
+           AND r.application_name NOT IN ('pg_basebackup', 'pg_receivewal', 'barman_receive_wal', 'barman_streaming_backup')
+        """)) ?? 0;
+
     /// <summary>Measures how many more connections the server accepts.</summary>
     public ConnectionRoom MeasureRoom() => Pooled is null ? Query(ConnectionRoom.Read) : ConnectionRoom.Unknown;
 

@@ -24,6 +24,9 @@ internal sealed class PostgresExecutor : ISqlExecutor
 
     public Task<Exception> Failed => _servers.Failed;
 
+    /// <summary>See <see cref="PostgresServers.TrustsFailovers"/>.</summary>
+    public bool TrustsFailovers => _servers.TrustsFailovers;
+
     public Task<T> WriteAsync<T>(Func<SqlSession, T> work, CancellationToken ct) => RunAsync(work, PostgresWork.Write, PostgresQueue.Unordered, ct);
 
     public Task<T> WriteInOrderAsync<T>(string key, Func<SqlSession, T> work, CancellationToken ct) =>

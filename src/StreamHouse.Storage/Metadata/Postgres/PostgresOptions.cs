@@ -28,7 +28,7 @@ public sealed record PostgresOptions
     public TimeSpan CallTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Accepts several hosts without synchronous replication. A failover can then lose acknowledged records, and all servers end after it.
+    /// Accepts a standby without synchronous replication. A failover can then lose acknowledged records, and all servers end after it.
     /// </summary>
     public bool AllowLossyFailover { get; init; }
 

@@ -23,6 +23,7 @@ internal sealed class PostgresServers : IDisposable
     private readonly SqlDialect _dialect;
     private readonly ReplicationWatch _replication;
     private readonly ILogger _logger;
+    private bool _allowsLossyFailover;
     private TimeSpan _pause;
     private long _failedAt;
     private volatile Exception? _lastError;
@@ -45,38 +46,40 @@ internal sealed class PostgresServers : IDisposable
     /// <summary>Whether the store is closing.</summary>
     public bool IsStopping => _stopping.IsSet;
 
+    /// <summary>Whether a failover that no server has seen counts as lossless: replication is synchronous, or the operator accepts a loss.</summary>
+    public bool TrustsFailovers => _allowsLossyFailover || _replication.IsSynchronous;
+
     /// <summary>Checks once that the database can be used, so that a start fails early and says why.</summary>
     /// <param name="allowLossyFailover">See <see cref="PostgresOptions.AllowLossyFailover"/>.</param>
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.StorageFailed"/>. The message says what to do.</exception>
     /// <exception cref="MetadataUnavailableException">No primary responds now.</exception>
     public void Check(bool allowLossyFailover)
     {
+        _allowsLossyFailover = allowLossyFailover;
         using PostgresConnection? connection = TryOpen(isLost: false, out Exception? error);
         if (connection is null)
         {
             throw error!;
         }
+        string? standby;
         try
         {
-            if (_replication.Read(connection))
-            {
-                return;
-            }
+            standby = _replication.Read(connection) ? null : ReplicationWatch.FindStandby(connection, _hosts.Count);
         }
         catch (DbException e)
         {
             throw Translate(e, committing: false);
         }
-        if (_hosts.Count == 1)
+        if (standby is null)
         {
-            // Probably there is no standby. If there is one behind the same address, a failover shows it.
+            // An asynchronous standby may still connect later. After its promotion, the servers demand a repair.
             return;
         }
         if (!allowLossyFailover)
         {
             throw new BrokerException(
                 BrokerErrorCode.StorageFailed,
-                $"DATABASE_URL names several hosts, but PostgreSQL at {Source} does not replicate synchronously. A failover would lose acknowledged "
+                $"{standby}, but PostgreSQL at {Source} does not replicate synchronously. A failover would lose acknowledged "
                 + $"records. {ReplicationWatch.Advice}");
         }
         PostgresLog.LossyFailover(_logger, Source);
@@ -112,8 +115,8 @@ internal sealed class PostgresServers : IDisposable
                 }
                 else if (_replication.MayHaveLost(_primary.Failovers))
                 {
-                    Distrust(new MetadataUnavailableException(
-                        $"PostgreSQL at {Source} has failed over without synchronous replication, so it may have lost changes. Restart."));
+                    string lossy = $"PostgreSQL at {Source} has failed over without synchronous replication, so it may have lost changes.";
+                    Distrust(_allowsLossyFailover ? new MetadataUnavailableException($"{lossy} Restart.") : new LossyFailoverException(lossy));
                 }
                 return connection;
             }

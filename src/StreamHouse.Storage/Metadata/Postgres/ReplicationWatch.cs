@@ -8,7 +8,7 @@ namespace StreamHouse.Storage.Metadata.Postgres;
 /// </summary>
 internal sealed class ReplicationWatch(string source, TimeProvider clock, ILogger logger)
 {
-    /// <summary>What to do about several hosts without synchronous replication.</summary>
+    /// <summary>What to do about a standby without synchronous replication.</summary>
     public const string Advice =
         "Set synchronous_standby_names and synchronous_commit on the server, or accept the loss with Postgres:AllowLossyFailover. "
         + "Patroni clears the first while no standby is up. Then start with that setting: it has no effect once a standby is back.";
@@ -22,6 +22,24 @@ internal sealed class ReplicationWatch(string source, TimeProvider clock, ILogge
     // The number of failovers before the primary that was read last. Null before the first read.
     private int? _failovers;
     private bool _isSynchronous;
+
+    /// <summary>Whether the primary replicated synchronously at the last read.</summary>
+    public bool IsSynchronous
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _isSynchronous;
+            }
+        }
+    }
+
+    /// <summary>Says what shows that a primary can fail over. Null if nothing does.</summary>
+    public static string? FindStandby(PostgresConnection connection, int hosts) =>
+        hosts > 1 ? "DATABASE_URL names several hosts"
+        : connection.CountStandbys() > 0 ? "The database has a standby"
+        : null;
 
     /// <summary>Reads whether the server of the connection replicates synchronously.</summary>
     public bool Read(PostgresConnection connection)
