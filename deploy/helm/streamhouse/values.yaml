@@ -44,7 +44,7 @@ backup:
   schedule: "0 2 * * *"
   # A Secret with the variables of deploy/backup/backup.env. Empty for RELEASE-backup.
   secret: ""
-  # A Secret with the key recovery-key, which encrypts the users. Without it, backups contain no users.
+  # A Secret with the key recovery-key, which encrypts the users' password hashes in backups. A restore then needs it.
   keySecret: ""
   resources:
     requests: { cpu: 500m, memory: 1Gi }

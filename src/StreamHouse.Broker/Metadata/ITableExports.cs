@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Metadata;
@@ -45,8 +46,20 @@ public sealed record TableSnapshot(DateTimeOffset TakenAt, long Version, ChangeM
 /// <param name="Topics">Its live topics.</param>
 /// <param name="ObjectBytes">The size of its live objects.</param>
 /// <param name="HasLogins">Whether the cluster required logins.</param>
-/// <param name="KeyId">Identifies the key of its users. Null if it has no users.</param>
-public sealed record CheckpointContents(int Schema, long Rows, long Topics, long ObjectBytes, bool HasLogins, string? KeyId);
+/// <param name="KeyId">Identifies the key of its users. Null if they are not encrypted.</param>
+public sealed record CheckpointContents(int Schema, long Rows, long Topics, long ObjectBytes, bool HasLogins, string? KeyId)
+{
+    /// <summary>Whether it has the users without encryption. Up to release 0.6.0, a server without a key left them out.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasPlainUsers { get; init; }
+
+    /// <summary>Whether it has the users in any form.</summary>
+    [JsonIgnore]
+    public bool HasUsers => HasPlainUsers || KeyId is not null;
+
+    /// <summary>Whether a restore would lose users.</summary>
+    public bool LosesUsers(bool hasKey) => KeyId is null ? HasLogins && !HasPlainUsers : !hasKey;
+}
 
 /// <summary>One topic as a checkpoint has it.</summary>
 public interface ITopicRows : IDisposable

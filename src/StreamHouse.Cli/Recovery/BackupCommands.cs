@@ -29,7 +29,7 @@ internal static class BackupCommands
             "create", "Copies a checkpoint, and the objects that earlier backups lack, while the cluster runs. Needs a super user",
             "streamctl backup create --to /mnt/backups/streamhouse", "streamctl backup create --to s3://vault --keep 14")
         {
-            to, keep, options.At, options.DryRun, options.Format,
+            to, keep, options.At, options.AcceptLoss, options.DryRun, options.Format,
         };
         command.Check(parse => parse.GetValue(keep) < 1, "--keep must be 1 or more.");
         command.SetAction((parse, ct) => Places.RunAsync(terminal, async places =>
@@ -42,12 +42,18 @@ internal static class BackupCommands
             PruningReport? pruned = null;
             try
             {
+                if (BackupOutput.ListGaps(report.Index).Count > 0 && !context.AcceptsLoss)
+                {
+                    throw new CommandException(
+                        ExitCode.Damaged, "The backup is not whole, so no older one was deleted.",
+                        "Run it again when the cause is gone, or accept the gap with --accept-loss.");
+                }
                 pruned = parse.GetValue(keep) is { } kept ? await AuditedPruning.RunAsync(vault, context, kept, report.Name, ct) : null;
                 return ExitCode.Success;
             }
             finally
             {
-                // The backup is complete, also if the old ones cannot be deleted.
+                // The backup is stored, also if the old ones cannot be deleted.
                 new BackupOutput(terminal, options.IsJson(parse)).Write(vault, report, pruned, context.IsDryRun);
             }
         }));

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Recovery.Checkpoints;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Storage.Backups;
@@ -9,6 +10,22 @@ namespace StreamHouse.Cli.Recovery;
 internal sealed class BackupOutput(Terminal terminal, bool isJson)
 {
     public static int CountIncomplete(CheckpointIndex index) => index.Incomplete.Values.Sum(partitions => partitions.Length);
+
+    /// <summary>Says what a backup lacks of the cluster at its time.</summary>
+    public static List<string> ListGaps(CheckpointIndex index)
+    {
+        List<string> gaps = [];
+        if (index.Contents.LosesUsers(hasKey: true))
+        {
+            gaps.Add("The backup has no users, because servers of release 0.6.0 or older leave them out without a Recovery:KeyFile.");
+        }
+        if (index.Incomplete.Count > 0)
+        {
+            string partitions = Plural.Of(CountIncomplete(index), "partition");
+            gaps.Add($"The backup may lack the newest records of {partitions}, whose leaders did not upload in time.");
+        }
+        return gaps;
+    }
 
     public void Write(Vault vault, BackupReport report, PruningReport? pruned, bool isDryRun)
     {
@@ -30,10 +47,7 @@ internal sealed class BackupOutput(Terminal terminal, bool isJson)
                 terminal, $"{(isDryRun ? "To copy" : "Copied")}: {ObjectProgress.Describe(report.Copied)} of {ObjectProgress.Describe(report.Objects)}.");
         }
         WriteDeleted(pruned, isDryRun);
-        Warn(report.Index.Contents is { HasLogins: true, KeyId: null }, "The backup has no users, because the servers have no Recovery:KeyFile.");
-        Warn(
-            report.Index.Incomplete.Count > 0,
-            $"The backup may lack the newest records of {Plural.Of(CountIncomplete(report.Index), "partition")}, whose leaders did not upload in time.");
+        ListGaps(report.Index).ForEach(terminal.Error.WriteLine);
     }
 
     public void Write(PruningReport pruned, bool isDryRun)
@@ -58,7 +72,7 @@ internal sealed class BackupOutput(Terminal terminal, bool isJson)
         Output.Table(terminal, ["TIME", ">TOPICS", ">SIZE", "USERS", ">INCOMPLETE PARTITIONS"], backups.Select(backup => new[]
         {
             TimeText.WithAge(backup.Name.TakenAt, terminal.Clock), $"{backup.Index.Contents.Topics}", ByteText.Format(backup.Index.Contents.ObjectBytes),
-            backup.Index.Contents.KeyId is null ? "none" : "encrypted", $"{CountIncomplete(backup.Index)}",
+            DescribeUsers(backup.Index.Contents), $"{CountIncomplete(backup.Index)}",
         }));
     }
 
@@ -78,10 +92,17 @@ internal sealed class BackupOutput(Terminal terminal, bool isJson)
             + $"Checked the {(isDeep ? "checksums" : "sizes")} of {ObjectProgress.Describe(objects)}.");
     }
 
+    private static string DescribeUsers(CheckpointContents contents) => contents switch
+    {
+        { KeyId: not null } => "encrypted",
+        { HasPlainUsers: true } => "included",
+        _ => "none",
+    };
+
     private static JsonObject JsonOf(CheckpointName name, CheckpointIndex index) => new()
     {
         ["name"] = index.Name, ["takenAt"] = TimeText.Format(name.TakenAt), ["clusterId"] = $"{index.ClusterId}", ["topics"] = index.Contents.Topics,
-        ["bytes"] = index.Contents.ObjectBytes, ["hasUsers"] = index.Contents.KeyId is not null, ["incompletePartitions"] = CountIncomplete(index),
+        ["bytes"] = index.Contents.ObjectBytes, ["hasUsers"] = index.Contents.HasUsers, ["incompletePartitions"] = CountIncomplete(index),
     };
 
     private void Warn(bool applies, string warning)

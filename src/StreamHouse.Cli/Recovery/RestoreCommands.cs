@@ -36,7 +36,7 @@ internal sealed class RestoreCommands(Terminal terminal)
             "streamctl cluster restore --from /mnt/backups/streamhouse --data-dir ./data",
             "streamctl cluster restore --from s3://vault --at 2026-01-31T12:00Z --dry-run")
         {
-            from, _options.At, _folder, _options.AcceptLoss, _options.KeyFile, _options.DryRun, _options.Format,
+            from, _options.At, _folder, _options.AcceptLoss, _options.KeyFile, _options.WithoutUsers, _options.DryRun, _options.Format,
         };
         command.SetAction((parse, ct) => Places.RunAsync(terminal, async places =>
         {
@@ -63,7 +63,7 @@ internal sealed class RestoreCommands(Terminal terminal)
             "rebuild", "Fills an empty database from the bucket alone, after the former one is lost. All servers must have stopped",
             "streamctl cluster rebuild --dry-run", "streamctl cluster rebuild --data-dir ./data")
         {
-            _folder, _options.AcceptLoss, _options.At, _cluster, _options.KeyFile, _options.DryRun, _options.Format,
+            _folder, _options.AcceptLoss, _options.At, _cluster, _options.KeyFile, _options.WithoutUsers, _options.DryRun, _options.Format,
         };
         command.SetAction((parse, ct) => Places.RunAsync(terminal, async places =>
         {
@@ -85,7 +85,7 @@ internal sealed class RestoreCommands(Terminal terminal)
             "drill", "Proves that a backup or the cluster's bucket can be restored, and says what would be lost. It only reads",
             "streamctl cluster drill --from s3://vault", "streamctl cluster drill --data-dir ./data")
         {
-            from, _folder, _options.At, _cluster, _options.KeyFile, _options.Format,
+            from, _folder, _options.At, _cluster, _options.KeyFile, _options.WithoutUsers, _options.Format,
         };
         command.Check(parse => parse.GetValue(from) is not null && parse.GetValue(_folder) is not null, "Give either --from or --data-dir.");
         command.SetAction((parse, ct) => Places.RunAsync(terminal, async places =>
@@ -104,6 +104,11 @@ internal sealed class RestoreCommands(Terminal terminal)
             Drill drill = new(store, _options.ContextOf(parse));
             RestoreReport report = await drill.RunAsync(parse.GetValue(_cluster), ct);
             output.WriteDrill(report, drill.IsOfBackup, store.Location);
+            if (report.Users == 0 && report.Index.Contents.LosesUsers(hasKey: true) && !parse.GetValue(_options.WithoutUsers))
+            {
+                throw new CommandException(
+                    ExitCode.Damaged, "The checkpoint has no users.", "Upgrade the servers and back up again, or accept that with --without-users.");
+            }
             return report.Losses.Count == 0 ? ExitCode.Success : ExitCode.Damaged;
         }));
         return command;

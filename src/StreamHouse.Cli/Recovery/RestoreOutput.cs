@@ -46,8 +46,7 @@ internal sealed class RestoreOutput(Terminal terminal, bool isJson, bool hasKey)
         + $"{(report.Losses.Count > 0 ? " only in part" : "")}. Read and appended to {Plural.Of(report.PartitionsTried, "partition")} of a temporary copy.",
         isBackup);
 
-    private bool LosesUsers(RestoreReport report) =>
-        report is { Users: 0, Index.Contents: { HasLogins: true } or { KeyId: not null } } && !(hasKey && report.Index.Contents.KeyId is not null);
+    private bool LosesUsers(RestoreReport report) => report.Users == 0 && report.Index.Contents.LosesUsers(hasKey);
 
     private IEnumerable<string> ListLosses(RestoreReport report, bool isBackup)
     {
@@ -62,7 +61,7 @@ internal sealed class RestoreOutput(Terminal terminal, bool isJson, bool hasKey)
         }
         if (LosesUsers(report))
         {
-            yield return report.Index.Contents.KeyId is null ? "all users, because the servers had no Recovery:KeyFile" : "all users, without --key-file";
+            yield return report.Index.Contents.KeyId is null ? "all users, which older servers left out" : "all users, without --key-file";
         }
     }
 
@@ -105,7 +104,7 @@ internal sealed class RestoreOutput(Terminal terminal, bool isJson, bool hasKey)
         if (LosesUsers(report))
         {
             string cure = report.Index.Contents.KeyId is null
-                ? "Add each again with 'streamctl user add', and set Recovery:KeyFile so that checkpoints keep them."
+                ? "Add each again with 'streamctl user add'."
                 : "To keep them, pass the servers' Recovery:KeyFile with --key-file.";
             terminal.Error.WriteLine($"WARNING: ALL USERS {(report.IsInstalled ? "ARE" : "WOULD BE")} LOST, so their clients cannot log in. {cure}");
         }

@@ -22,6 +22,8 @@ internal sealed class SharedOptions(Terminal terminal)
 
     public Option<bool> AcceptLoss { get; } = new("--accept-loss") { Description = "Continue although some records cannot come back" };
 
+    public Option<bool> WithoutUsers { get; } = new("--without-users") { Description = "Continue although the users cannot come back" };
+
     public Option<string?> KeyFile { get; } = new("--key-file")
     {
         Description = "The servers' Recovery:KeyFile, which decrypts the users. Default: STREAMHOUSE_RECOVERY__KEY_FILE",
@@ -43,6 +45,7 @@ internal sealed class SharedOptions(Terminal terminal)
         At = parse.GetValue(At),
         IsDryRun = parse.GetValue(DryRun),
         AcceptsLoss = parse.GetValue(AcceptLoss),
+        AcceptsLostUsers = parse.GetValue(WithoutUsers),
         Key = parse.CommandResult.Command.Options.Contains(KeyFile) ? ReadKey(parse) : null,
         Announce = terminal.Error.WriteLine,
         Progress = new ObjectProgress(terminal).Report,

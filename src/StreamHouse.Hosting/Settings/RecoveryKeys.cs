@@ -1,5 +1,4 @@
 using StreamHouse.Broker.Recovery.Checkpoints;
-using StreamHouse.Services.Settings;
 using StreamHouse.Storage.Checkpoints;
 
 namespace StreamHouse.Hosting.Settings;
@@ -7,11 +6,9 @@ namespace StreamHouse.Hosting.Settings;
 /// <summary>Reads the file of <see cref="RecoveryOptions.KeyFile"/>.</summary>
 internal static class RecoveryKeys
 {
-    public static bool IsSet(ServerSettings settings) => settings.Get<RecoveryOptions>().KeyFile.Length > 0;
-
     public static RecoveryKey? Read(RecoveryOptions options) => options.KeyFile.Length == 0 ? null : RecoveryKey.Read(options.KeyFile);
 
-    /// <summary>A server must not start without the key. Its checkpoints would lack the users, and nobody would notice before a restore.</summary>
+    /// <summary>A server must not start without the key. Its checkpoints would show the hashes that the key is meant to hide.</summary>
     public static IReadOnlyList<string> FindProblems(RecoveryOptions options)
     {
         try

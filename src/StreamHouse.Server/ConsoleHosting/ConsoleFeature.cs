@@ -34,7 +34,6 @@ internal static class ConsoleFeature
                 HasNodes = parts.Find<INodeAdmin>() is not null,
                 Cluster = parts.Get<IBroker>().Cluster,
                 HasBucket = Buckets.Of(parts.Settings) is not null,
-                BacksUpUsers = RecoveryKeys.IsSet(parts.Settings),
             };
             services.AddSingleton(listener => new ConsoleMount(host, console, listener));
         }

@@ -31,8 +31,6 @@ internal sealed class ConsoleHost(AccessControl access, ConsoleOptions options, 
 
     public bool HasBucket { get; init; }
 
-    public bool BacksUpUsers { get; init; }
-
     public string AuditTopic => auditTopic;
 
     public ReadOnlyMemory<byte> SharedKey => access.Passes.Secret.Derive("console data protection");

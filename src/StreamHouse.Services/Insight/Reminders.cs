@@ -44,7 +44,7 @@ internal static class Reminders
                 .Where(user => user is not (Acl.Wildcard or User.Anonymous) && !rules.Users.ContainsKey(user)),
         ];
         return missing.Length == 0 ? null
-            : $"ACLs name users who do not exist: {Join(missing, missing.Length)}. A restore without Recovery:KeyFile loses all users. "
+            : $"ACLs name users who do not exist: {Join(missing, missing.Length)}. A restore with --without-users loses all users. "
                 + "Add them with 'streamctl user add', or remove their ACLs.";
     }
 

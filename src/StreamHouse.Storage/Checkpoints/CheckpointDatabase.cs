@@ -31,7 +31,7 @@ internal sealed class CheckpointDatabase : IDisposable
             contents.Schema > Migrations.Current
                 ? $"The checkpoint has schema version {contents.Schema}, but this program only knows up to {Migrations.Current}. Upgrade it."
             : key is not null && contents.KeyId is { } id && id != key.Id
-                ? "The users of this checkpoint were encrypted with another key. Pass that key, or none to go without users."
+                ? "The users of this checkpoint were encrypted with another key. Pass that key, or --without-users instead of a key."
             : null;
         if (problem is not null)
         {
@@ -39,7 +39,7 @@ internal sealed class CheckpointDatabase : IDisposable
         }
     }
 
-    /// <summary>Loads a whole checkpoint. Without a key, it has no users.</summary>
+    /// <summary>Loads a whole checkpoint. Without their key, it lacks encrypted users.</summary>
     public static Task<CheckpointDatabase> LoadAsync(
         CheckpointFiles files, CheckpointIndex index, RecoveryKey? key, TimeProvider clock, CancellationToken ct) =>
         LoadAsync(index.Contents, files.ReadPartsAsync(index, ct), key, static page => page.ReadRows(), clock);

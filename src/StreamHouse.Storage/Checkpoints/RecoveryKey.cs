@@ -4,7 +4,7 @@ using StreamHouse.PlainText;
 
 namespace StreamHouse.Storage.Checkpoints;
 
-/// <summary>Encrypts the users in checkpoints with AES-GCM. Otherwise any reader of the bucket could guess passwords offline.</summary>
+/// <summary>Encrypts the users in checkpoints with AES-GCM. Otherwise a reader of the bucket can try guesses against the passwords' hashes.</summary>
 public sealed class RecoveryKey
 {
     private const int FileBytesMin = 32;

@@ -70,14 +70,14 @@ internal sealed class TableExport(SnapshotReader read, Guid hold, RecoveryKey? k
         {
             AddOffsets(session, ct);
         }
-        if (key is not null)
-        {
-            Add(session, Rules, IsOfUser, key, ct);
-        }
+        Add(session, Rules, IsOfUser, key, ct);
         Invariant.Check(_marks is not null, "Each checkpoint has the offsets of the groups.");
         CheckpointContents contents = new(
             Migrations.Current, _rows, CheckpointDatabase.ListTopics(session).Count, ObjectSql.Measure(session).Bytes,
-            session.Scalar("""SELECT 1 FROM access_rules WHERE id = 'secret' AND document LIKE '%"hasLogins":true%'""") is not null, key?.Id);
+            session.Scalar("""SELECT 1 FROM access_rules WHERE id = 'secret' AND document LIKE '%"hasLogins":true%'""") is not null, key?.Id)
+        {
+            HasPlainUsers = key is null,
+        };
         return new(takenAt, _version, hasEarlyOffsets ? _marks! with { Logs = MarkSql.Read(session).Logs } : _marks!, contents);
     }
 

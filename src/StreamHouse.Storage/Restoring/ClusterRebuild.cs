@@ -42,7 +42,9 @@ public sealed class ClusterRebuild(RestoreTarget target, RecoveryContext context
         var files = CheckpointFiles.Of(target.Objects, clusterId);
         List<CheckpointName> all = await files.ListAsync(ct);
         CheckpointName name = CheckpointName.Choose(all, context.At);
-        CheckpointDatabase.RequireReadable((await name.UseAsync(all, () => files.ReadIndexAsync(name, ct))).Contents, context.Key);
+        CheckpointIndex index = await name.UseAsync(all, () => files.ReadIndexAsync(name, ct));
+        CheckpointDatabase.RequireReadable(index.Contents, context.Key);
+        context.RequireUsers(index.Contents);
         target.Open();
         return await BucketClaim.AwaitSilenceAsync(
             clusterId, target.Objects, context.Clock, context.Random,

@@ -39,6 +39,10 @@ public sealed class ClusterRestore(Vault vault, RestoreTarget target, RecoveryCo
         string claimKey = $"{vault.ClusterId:D}/restoring.json";
         await RequireFreeAsync(claimKey, ct);
         RestoreReport report = Prepare(backup, target.IsFleet);
+        if (report.Users == 0)
+        {
+            context.RequireUsers(backup.Index.Contents);
+        }
         if (context.IsDryRun)
         {
             return report with { Losses = backup.Objects.ListLosses(backup.Tables) };

@@ -27,9 +27,6 @@ public interface IConsoleHost
     /// <summary>Whether the objects are in a bucket. Otherwise they are on the servers' disks, and nobody bills them.</summary>
     bool HasBucket { get; }
 
-    /// <summary>Whether checkpoints and backups include the users.</summary>
-    bool BacksUpUsers { get; }
-
     /// <summary>The topic that holds this server's audit log.</summary>
     string AuditTopic { get; }
 

@@ -58,7 +58,6 @@ public sealed class RecoveryPagesTests(ConsoleFixture fixture) : BrowserTest(fix
         await Expect(tab.Heading).ToHaveTextAsync("undo.second");
         await tab.GoToAsync("/recovery");
         await Expect(tab.Main).ToContainTextAsync("Retention and compaction are paused in undo.second, undo.trial.");
-        await Expect(tab.Main).ToContainTextAsync("Backups have no users");
         await Expect(tab.Row("s3://vault/shop")).ToContainTextAsync("Complete");
         await tab.InspectWithPhoneAsync("recovery", tab.Button("Create checkpoint"));
         await tab.Button("Resume retention").ClickAsync();

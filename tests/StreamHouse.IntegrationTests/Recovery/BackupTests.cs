@@ -241,7 +241,9 @@ public sealed class BackupTests
         await rig.RunAsync($"{restore} {rig.PathOf("b")} --key-file {wrong}", 1, "another key");
         await File.WriteAllTextAsync(key, new string('k', 40) + "\r\n", System.Text.Encoding.Unicode);
         await rig.RunAsync($"{restore} {rig.PathOf("b")} --key-file {key}", 0, "2 users");
-        await rig.RunAsync($"{restore} {rig.PathOf("c")}", 0, "all users, without --key-file", "--create-admin", "ALL USERS ARE LOST");
+        await rig.RunAsync($"{restore} {rig.PathOf("c")}", 1, "all users would be lost", "--key-file", "--without-users");
+        await rig.RunAsync(
+            $"{restore} {rig.PathOf("c")} --without-users", 0, "all users, without --key-file", "--create-admin", "ALL USERS ARE LOST");
 
         await rig.StartSingleAsync("b");
         await rig.RunAsync("acl list", 0, "alice");
@@ -254,5 +256,28 @@ public sealed class BackupTests
         await rig.Servers.StopAllAsync();
         string audit = await File.ReadAllTextAsync(rig.PathOf("a", "audit.jsonl")) + await File.ReadAllTextAsync(rig.PathOf("b", "audit.jsonl"));
         Array.ForEach(["branch_topic", "begin_backup", "end_backup", "restore_cluster"], action => audit.ShouldContain(action));
+    }
+
+    [Fact]
+    public async Task Backup_and_rebuild_without_a_key_bring_the_users_back()
+    {
+        await using RecoveryRig rig = new();
+        (rig.Variables["STREAMHOUSE_USER"], rig.Variables["STREAMHOUSE_PASSWORD"]) = ("admin", "a password of a test");
+        rig.Servers.Login = new LoginOptions { User = "admin", Password = "a password of a test" };
+        await rig.StartSingleAsync("a", "Security:CreateAdmin=true", "Security:AdminPassword=a password of a test");
+        await rig.Servers.CreateTopicAsync();
+        await rig.RunAsync("acl add alice read --topic orders");
+        await using (StreamHouseClient client = rig.Servers.Connect("a"))
+        {
+            await client.Security.AddUserAsync("alice", "alices-password");
+        }
+
+        await rig.RunAsync($"backup create --to {rig.Vault}");
+        await rig.RunAsync($"backup list --from {rig.Vault}", 0, "included");
+        await rig.RunAsync($"cluster drill --data-dir {rig.PathOf("a")}", 0, "2 users");
+        await rig.RunAsync($"cluster restore --from {rig.Vault} --data-dir {rig.PathOf("b")}", 0, "2 users");
+
+        await rig.StartSingleAsync("b");
+        await rig.RunAsync("topic list --user alice --password alices-password", 0, "orders");
     }
 }

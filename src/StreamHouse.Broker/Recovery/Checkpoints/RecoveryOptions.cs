@@ -16,6 +16,6 @@ public sealed record RecoveryOptions
     [Range(typeof(TimeSpan), "00:00:01", "35.00:00:00")]
     public TimeSpan Window { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>A file with at least 32 random characters. It encrypts the users in checkpoints. Without it, checkpoints have no users.</summary>
+    /// <summary>A file with at least 32 random characters. It encrypts the users' password hashes in checkpoints.</summary>
     public string KeyFile { get; init; } = "";
 }

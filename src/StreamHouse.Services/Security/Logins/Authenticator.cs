@@ -20,7 +20,7 @@ namespace StreamHouse.Services.Security.Logins;
 internal sealed class Authenticator : IDisposable
 {
     private const string WrongPassword = "The user name or the password is wrong.";
-    private const string NoUsers = "The server has no users, as after a restore without a key file. Start it once with --create-admin.";
+    private const string NoUsers = "The server has no users, as after a restore without them. Start it once with --create-admin.";
 
     // Every refusal takes this long, so its duration does not tell the reason.
     private static readonly TimeSpan RefusalTime = TimeSpan.FromMilliseconds(100);
