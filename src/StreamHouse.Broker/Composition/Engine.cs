@@ -25,6 +25,7 @@ internal sealed class Engine
         Coordinator = ComposeTransactions(shards);
         Queues = new QueueParts(core, parts);
         core.Queues = Queues.Requests;
+        Splitting = new SplitParts(core, parts);
         Peer = new PeerRequests(parts.Led.AppendForPeer, Led, core.Slices, core.Ports.Clock)
         {
             Witness = parts.Witness,
@@ -32,13 +33,13 @@ internal sealed class Engine
             Tails = parts.Reads.Tails,
             Transactions = Coordinator,
             AnswerQueueAsync = Queues.Leader.AnswerAsync,
+            AnswerSplit = Splitting.Clients.Answer,
         };
         parts.Writes.TransactionCheck.Connect(
             core.Ports.PeerCalls is { } peers ? new ClaimSender(Coordinator, peers, shards.FindOtherCoordinator) : Coordinator);
         (Monitor, Server) = ComposeReports();
         Recovery = core.Ports.Exports is { } exports ? new RecoveryParts(core, parts, exports) : null;
         Links = new LinkParts(core, parts, Recovery?.Admin, Queues.Requests.FollowAsync);
-        Splitting = new SplitParts(core, parts);
         Balance = new BalanceParts(core, parts, Splits);
     }
 

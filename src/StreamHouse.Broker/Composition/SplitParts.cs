@@ -12,13 +12,15 @@ internal sealed class SplitParts
         BrokerPorts ports = core.Ports;
         core.Judge.Partitions = parts.Partitions;
         core.Judge.ReadTopicsAsync = () => parts.Cluster.ReadAsync(isFresh: true);
-        LateAppends late = new(parts.Partitions, core.Catalog, core.Buffers, core.Options.DecompressedBatchBytesMax, core.Latch)
+        Clients = new SplitClients(core.Catalog, parts.Writes.Led, parts.Follower, ports.PeerCalls, ports.Clock);
+        core.Judge.FindStartsAsync = Clients.FindStartsAsync;
+        LateAppends late = new(parts.Partitions, core.Catalog, Clients, core.Buffers, core.Options.DecompressedBatchBytesMax, core.Latch)
         {
             Cluster = parts.ForwardsAll ? null : parts.Follower,
             Peers = ports.PeerCalls,
         };
         Admin = new SplitAdmin(
-            ports.Metadata, core.Catalog, parts.Topics, parts.Partitions, core.Judge, parts.AgentGroup ?? "", late,
+            ports.Metadata, core.Catalog, parts.Topics, parts.Partitions, core.Judge, parts.AgentGroup ?? "", late, Clients, parts.Groups,
             new QueueRows(ports.Metadata, parts.Cluster), core.Options.DecompressedBatchBytesMax, core.Logger<SplitAdmin>());
         Keeper = new SplitKeeper(
             ports.Metadata, core.Catalog, parts.Topics, parts.Writes.Led, parts.Writes.Uploads, core.Options.Splits, ports.Clock,
@@ -28,6 +30,8 @@ internal sealed class SplitParts
     }
 
     public SplitAdmin Admin { get; }
+
+    public SplitClients Clients { get; }
 
     public SplitKeeper Keeper { get; }
 }

@@ -15,6 +15,21 @@ internal sealed record ChildReview(long Turn, List<(TopicDescription Topic, bool
 
     /// <summary>The group's offsets. Null if the review has not read them.</summary>
     public IReadOnlyList<GroupOffset>? Offsets { get; set; }
+
+    /// <summary>The client ids of the members.</summary>
+    public List<string> ClientIds { get; init; } = [];
+
+    /// <summary>When the first member joined, as a timestamp of the clock. Null if an earlier coordinator saw that.</summary>
+    public long? JoinedAt { get; init; }
+
+    /// <summary>Where the members began the parents in which the group has no commit. The review adds to it.</summary>
+    public Dictionary<TopicPartition, long> Starts { get; init; } = [];
+
+    /// <summary>A split whose child still waits for the group's first commit in the parent, although that is overdue.</summary>
+    public (string Topic, PartitionSplit Split)? Overdue { get; set; }
+
+    /// <summary>Whether the last review has found an overdue commit too.</summary>
+    public bool WasOverdue { get; init; }
 }
 
 /// <summary>
@@ -25,12 +40,18 @@ internal sealed class ChildGate(ITopicCatalog topics, GroupTimers timers, Failur
 {
     private static readonly TimeSpan WaitingInterval = TimeSpan.FromMilliseconds(500);
 
+    // Each such review asks all servers. A commit causes a review at once.
+    private static readonly TimeSpan OverdueInterval = TimeSpan.FromSeconds(5);
+
     // Only a transaction can commit a lower offset unnoticed.
     private static readonly TimeSpan ReleasedInterval = TimeSpan.FromSeconds(30);
 
     private HashSet<TopicPartition>? _released;
     private Dictionary<TopicId, (int Partitions, long Due)>? _firstCommits;
+    private Dictionary<TopicPartition, long> _starts = [];
     private JoinedEnds? _joined;
+    private long? _joinedAt;
+    private bool _wasOverdue;
     private long _topicsVersion = -1;
     private long _due;
     private long _turn;
@@ -71,6 +92,7 @@ internal sealed class ChildGate(ITopicCatalog topics, GroupTimers timers, Failur
     {
         Left = _joined?.Leave().Where(end => topics.Find(end.Key.Topic) is not null).ToDictionary() ?? Left;
         (_released, _firstCommits, _joined, _due, _appliedTurn) = (null, null, null, 0, ++_turn);
+        (_starts, _joinedAt, _wasOverdue) = ([], null, false);
         Version++;
     }
 
@@ -78,8 +100,12 @@ internal sealed class ChildGate(ITopicCatalog topics, GroupTimers timers, Failur
     public void Expire() => _due = 0;
 
     /// <summary>Begins a review, which the caller must end. Null if no topic is split.</summary>
-    public ChildReview? Begin(IEnumerable<string> subscribed, TimeSpan firstCommitWait)
+    public ChildReview? Begin(IEnumerable<string> subscribed, IEnumerable<string> clientIds, TimeSpan firstCommitWait)
     {
+        if (_joined is null)
+        {
+            _joinedAt = timers.Now;
+        }
         (_topicsVersion, _due) = (topics.Version, long.MaxValue);
         List<TopicDescription> read = [.. subscribed.Distinct().Order(StringComparer.Ordinal).Select(topics.Find).OfType<TopicDescription>()];
         List<TopicPartition> unmeasured = (_joined ??= new JoinedEnds(timers, Left)).Follow(read);
@@ -93,7 +119,13 @@ internal sealed class ChildGate(ITopicCatalog topics, GroupTimers timers, Failur
             t => t.Id,
             t => _firstCommits?.GetValueOrDefault(t.Id) is { } known && known.Partitions == t.Partitions
                 ? known : (t.Partitions, timers.After(firstCommitWait)));
-        return new ChildReview(++_turn, split.ConvertAll(t => (t, timers.Now < _firstCommits[t.Id].Due)), unmeasured);
+        return new ChildReview(++_turn, split.ConvertAll(t => (t, timers.Now < _firstCommits[t.Id].Due)), unmeasured)
+        {
+            ClientIds = [.. clientIds.Distinct()],
+            JoinedAt = _joinedAt,
+            Starts = new(_starts),
+            WasOverdue = _wasOverdue,
+        };
     }
 
     /// <summary>Ends a review.</summary>
@@ -112,14 +144,15 @@ internal sealed class ChildGate(ITopicCatalog topics, GroupTimers timers, Failur
             "A group gets no child while its parent waits.", latch);
         _reviews--;
         bool isAll = released?.Count == review.Topics.Sum(t => t.Topic.Splits!.Children.Length);
-        _due = Math.Min(_due, timers.After(isAll ? ReleasedInterval : WaitingInterval));
+        TimeSpan interval = review.Overdue is null ? WaitingInterval : OverdueInterval;
+        _due = Math.Min(_due, timers.After(isAll ? ReleasedInterval : interval));
         if (review.Turn > _appliedTurn)
         {
             _joined?.Note(review, released ?? _released ?? []);
         }
         if (released is not null && review.Turn > _appliedTurn)
         {
-            _appliedTurn = review.Turn;
+            (_appliedTurn, _starts, _wasOverdue) = (review.Turn, review.Starts, review.Overdue is not null);
             if (_released?.SetEquals(released) != true)
             {
                 (_released, _mustCompare) = (released, true);

@@ -10,7 +10,7 @@ namespace StreamHouse.Broker.Groups;
 /// <summary>Tells from a group's committed offsets which children of a split topic it may read. Thread-safe.</summary>
 /// <param name="leases">Tells which partitions exist.</param>
 /// <param name="topics">The topics that this process knows.</param>
-/// <param name="firstCommitWait">How long a group without an offset in a parent waits for its child.</param>
+/// <param name="firstCommitWait">How long a group may take for its first commit, before the coordinator asks where its members began.</param>
 internal sealed class ChildJudge(ILeaseStore leases, ITopicCatalog topics, TimeSpan firstCommitWait)
 {
     private const int ReadBytes = 16 * 1024;
@@ -26,6 +26,19 @@ internal sealed class ChildJudge(ILeaseStore leases, ITopicCatalog topics, TimeS
 
     /// <summary>Brings the catalog up to date, as far as the metadata answers.</summary>
     public Func<Task> ReadTopicsAsync { get; set; } = static () => Task.CompletedTask;
+
+    /// <summary>Returns the lowest offset at which clients with these ids have begun each parent within this time, or null.</summary>
+    public Func<List<TopicPartition>, List<string>, TimeSpan?, Task<IReadOnlyList<long?>>> FindStartsAsync { get; set; } = null!;
+
+    /// <summary>Returns the offsets that a group has committed in a split topic, by partition.</summary>
+    public static Dictionary<int, long> FindCommits(TopicDescription topic, IReadOnlyList<GroupOffset> offsets)
+    {
+        Dictionary<int, long> committed =
+            offsets.Where(o => o.Partition.Topic == topic.Id && o.Offset >= 0).ToDictionary(o => o.Partition.Partition, o => o.Offset);
+
+        // A split gives a group offset 0 in each child. A group that has no other offsets has never committed, and may never do so.
+        return committed.All(o => o.Value == 0 && topic.Splits!.Of(o.Key) is not null) ? [] : committed;
+    }
 
     /// <summary>Looks for a partition that the catalog lacks. Returns false if it may exist, and is still unknown.</summary>
     public async Task<bool> TryLearnAsync(TopicPartition unknown, CancellationToken ct)
@@ -43,31 +56,21 @@ internal sealed class ChildJudge(ILeaseStore leases, ITopicCatalog topics, TimeS
 
     /// <summary>Returns the children that must wait, each with the oldest split whose offset the group has not passed.</summary>
     /// <param name="topic">A split topic.</param>
-    /// <param name="offsets">The group's committed offsets.</param>
-    /// <param name="waitsForFirstCommit">Whether a parent without an offset counts as unread. Otherwise it counts as passed.</param>
+    /// <param name="positions">The offsets below which the group will process nothing. A parent without one counts as unread.</param>
     /// <param name="ct">Cancels the reads.</param>
     /// <exception cref="BrokerException">A parent cannot be read now.</exception>
     public async Task<SortedDictionary<int, PartitionSplit>> FindWaitingAsync(
-        TopicDescription topic, IReadOnlyList<GroupOffset> offsets, bool waitsForFirstCommit, CancellationToken ct)
+        TopicDescription topic, Dictionary<int, long> positions, CancellationToken ct)
     {
-        Dictionary<int, long> committed =
-            offsets.Where(o => o.Partition.Topic == topic.Id && o.Offset >= 0).ToDictionary(o => o.Partition.Partition, o => o.Offset);
-
-        // A split gives a group offset 0 in each child. A group that has no other offsets has never committed, and may never do so.
-        if (committed.All(o => o.Value == 0 && topic.Splits!.Of(o.Key) is not null))
-        {
-            committed.Clear();
-        }
         SortedDictionary<int, PartitionSplit> waiting = [];
         foreach (PartitionSplit split in topic.Splits!.Children)
         {
-            bool hasOffset = committed.TryGetValue(split.Parent, out long offset);
+            long offset = positions.GetValueOrDefault(split.Parent);
             if (waiting.TryGetValue(split.Parent, out PartitionSplit older))
             {
                 waiting[split.Child] = older;
             }
-            else if (split.SplitOffset is not { } end
-                || ((hasOffset || waitsForFirstCommit) && await HasRecordsAsync(new TopicPartition(topic.Id, split.Parent), offset, end, ct)))
+            else if (split.SplitOffset is not { } end || await HasRecordsAsync(new TopicPartition(topic.Id, split.Parent), offset, end, ct))
             {
                 waiting[split.Child] = split;
             }

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Async;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
@@ -10,7 +11,9 @@ namespace StreamHouse.Broker.Groups;
 /// <summary>
 /// Compares the offsets of a coordinator's groups with the splits of their topics, and tells each <see cref="ChildGate"/>. Thread-safe.
 /// </summary>
-internal sealed class ChildReviews(ChildJudge judge, GroupOffsets offsets, ITopicCatalog topics, BackgroundLoops loops, CancellationToken stop)
+internal sealed class ChildReviews(
+    ChildJudge judge, GroupOffsets offsets, ITopicCatalog topics, Func<GroupSettings> settings, BackgroundLoops loops, TimeProvider clock,
+    ILogger logger, CancellationToken stop)
 {
     private readonly RunningTasks _running = new();
 
@@ -65,6 +68,9 @@ internal sealed class ChildReviews(ChildJudge judge, GroupOffsets offsets, ITopi
         return true;
     }
 
+    /// <summary>Whether the operator has accepted that a group reads split topics out of order.</summary>
+    public bool AllowsUnordered(string group) => settings().Of(group).GetValueOrDefault(GroupSettings.UnorderedSplitsName) == "true";
+
     /// <summary>Returns why a Kafka Streams application must not read these topics, or null. No child can be withheld from it.</summary>
     /// <exception cref="BrokerException">The offsets or a parent cannot be read now.</exception>
     public async Task<string?> FindStreamsObstacleAsync(string group, IEnumerable<string> subscribed)
@@ -75,7 +81,7 @@ internal sealed class ChildReviews(ChildJudge judge, GroupOffsets offsets, ITopi
         {
             committed ??= await offsets.FetchAsync(group, partitions: null, isOfThisLog: null, CancellationToken.None);
             SortedDictionary<int, PartitionSplit> waiting =
-                await judge.FindWaitingAsync(topic, committed, waitsForFirstCommit: true, CancellationToken.None);
+                await judge.FindWaitingAsync(topic, ChildJudge.FindCommits(topic, committed), CancellationToken.None);
             if (waiting.Count > 0)
             {
                 return $"Topic '{topic.Name}' was split, and the group has not finished partition {waiting.Values.First().Parent} up to its split. "
@@ -101,6 +107,43 @@ internal sealed class ChildReviews(ChildJudge judge, GroupOffsets offsets, ITopi
         }
     }
 
+    // A group that begins at the end of a parent may never commit there. It has passed the split offset all the same.
+    private async Task<SortedDictionary<int, PartitionSplit>> FindWaitingWithoutCommitsAsync(
+        string group, ChildReview review, TopicDescription topic, Dictionary<int, long> committed)
+    {
+        List<TopicPartition> uncommitted =
+            [.. topic.Splits!.Children.Select(c => c.Parent).Distinct().Except(committed.Keys).Select(p => new TopicPartition(topic.Id, p))];
+        bool allowsUnordered = AllowsUnordered(group);
+        SortedDictionary<int, PartitionSplit> waiting = await JudgeAsync();
+        if (!waiting.Values.Any(LacksCommit))
+        {
+            return waiting;
+        }
+        TimeSpan? within = review.JoinedAt is { } joined ? clock.GetElapsedTime(joined) : null;
+        foreach ((TopicPartition parent, long? start) in uncommitted.Zip(await judge.FindStartsAsync(uncommitted, review.ClientIds, within)))
+        {
+            if (start is { } offset)
+            {
+                review.Starts.TryAdd(parent, offset);
+            }
+        }
+        waiting = await JudgeAsync();
+        if (waiting.Values.Any(LacksCommit))
+        {
+            review.Overdue ??= (topic.Name, waiting.Values.First(LacksCommit));
+        }
+        return waiting;
+
+        bool LacksCommit(PartitionSplit split) => split.IsOpen && !committed.ContainsKey(split.Parent);
+
+        Task<SortedDictionary<int, PartitionSplit>> JudgeAsync()
+        {
+            Dictionary<int, long> positions = new(committed);
+            uncommitted.ForEach(parent => positions[parent.Partition] = allowsUnordered ? long.MaxValue : review.Starts.GetValueOrDefault(parent));
+            return judge.FindWaitingAsync(topic, positions, stop);
+        }
+    }
+
     private async Task RunAsync(ConsumerGroup group, ChildReview review)
     {
         HashSet<TopicPartition>? released = null;
@@ -115,10 +158,17 @@ internal sealed class ChildReviews(ChildJudge judge, GroupOffsets offsets, ITopi
             HashSet<TopicPartition> found = [];
             foreach ((TopicDescription topic, bool waitsForFirstCommit) in review.Topics)
             {
-                SortedDictionary<int, PartitionSplit> waiting = await judge.FindWaitingAsync(topic, committed, waitsForFirstCommit, stop);
+                Dictionary<int, long> commits = ChildJudge.FindCommits(topic, committed);
+                SortedDictionary<int, PartitionSplit> waiting = await (waitsForFirstCommit
+                    ? judge.FindWaitingAsync(topic, commits, stop)
+                    : FindWaitingWithoutCommitsAsync(group.Name, review, topic, commits));
                 found.UnionWith(topic.Splits!.Children.Where(c => !waiting.ContainsKey(c.Child)).Select(c => new TopicPartition(topic.Id, c.Child)));
             }
             released = found;
+            if (review is { Overdue: var (name, split), WasOverdue: false })
+            {
+                Log.FirstCommitOverdue(logger, GroupName.Shorten(group.Name), name, split.Child, split.SplitOffset, split.Parent);
+            }
         }
         catch (Exception e) when (e is BrokerException or IOException or OperationCanceledException)
         {

@@ -16,7 +16,9 @@ internal sealed partial class ConsumerGroup
         {
             return _closed != BrokerErrorCode.None || (joining is null && !_children.IsDue) ? null
                 : _children.Begin(
-                    (_protocols.Assigned?.SubscribedTopics() ?? Subscriptions.Read(Members.All) ?? []).Concat(joining ?? []), firstCommitWait);
+                    (_protocols.Assigned?.SubscribedTopics() ?? Subscriptions.Read(Members.All) ?? []).Concat(joining ?? []),
+                    _protocols.Assigned?.Members.Select(static m => m.Profile.ClientId) ?? Members.All.Select(static m => m.ClientId),
+                    firstCommitWait);
         }
     }
 

@@ -20,7 +20,6 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
     private readonly GroupRecords _records;
     private readonly ShareGroups _shares;
     private readonly BrokerMetrics _metrics;
-    private readonly Func<GroupSettings> _settings;
     private readonly ILogger _logger;
     private readonly Func<ChildJudge, ChildReviews> _composeReviews;
     private readonly ChildReviews? _reviews;
@@ -55,8 +54,8 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
             CreateQueueAsync = (group, topic) => Queues().CreateAsync(group, topic, CancellationToken.None),
             Stopping = _stop.Token,
         };
-        (_metrics, _settings, _logger) = (metrics, space.Settings, logger);
-        _composeReviews = judge => new ChildReviews(judge, _offsets, topics, loops, _stop.Token);
+        (_metrics, _logger) = (metrics, logger);
+        _composeReviews = judge => new ChildReviews(judge, _offsets, topics, space.Settings, loops, clock, logger, _stop.Token);
         Expiry = new OffsetExpiry(store, Table, _writes, topics.Find, _options, clock, random, loops, logger);
     }
 
@@ -387,7 +386,7 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
     // Kafka's response has no room for the cause, so it goes to the log too.
     private async Task AdmitStreamsAsync(string group, GroupProtocol streams)
     {
-        if (_reviews is not null && _settings().Of(group).GetValueOrDefault(GroupSettings.UnorderedSplitsName) != "true"
+        if (_reviews is not null && !_reviews.AllowsUnordered(group)
             && await _reviews.FindStreamsObstacleAsync(group, ConsumerProtocol.ReadSubscription(streams.Metadata.Span) ?? []) is { } obstacle)
         {
             Log.StreamsRefused(_logger, GroupName.Shorten(group), obstacle);

@@ -19,6 +19,12 @@ internal static partial class Log
     [LoggerMessage(Level = LogLevel.Warning, Message = "The new partitions of group {Group} cannot be assigned. Raise Groups:MemoryBytesMax.")]
     public static partial void NoMemoryToAssign(ILogger logger, string group);
 
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Group {Group} gets {Topic}/{Child} only when it has committed offset {Offset} of partition {Parent}, where it has no commit. "
+            + "If it never commits, 'streamctl group allow-unordered' lets it read the keys out of order.")]
+    public static partial void FirstCommitOverdue(ILogger logger, string group, string topic, int child, long? offset, int parent);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "The Kafka Streams application {Group} may not join. {Why}")]
     public static partial void StreamsRefused(ILogger logger, string group, string why);
 

@@ -25,6 +25,11 @@ internal sealed partial class AppendSequencer
             return partition.RefuseForNow(request, AppendResult.Refused(
                 BrokerErrorCode.Overloaded, $"{partition.Name} is new, and opens when partition {parent} has finished its split. Retry."));
         }
+        if (KeepLateOrder(request, stamp) is { } unordered)
+        {
+            return unordered;
+        }
+        splits.NoteBatch(stamp?.ProducerId ?? -1);
         int movedAt = request.KeyMovedAt;
         if (movedAt > 0 && movedAt <= splits.Settled)
         {
@@ -41,6 +46,27 @@ internal sealed partial class AppendSequencer
             Invariant.Check(splits.IsDue, "A parent takes moved keys only until it has stored its split offset.", services.Latch);
             splits.NoteMovedKey();
         }
+        return null;
+    }
+
+    // A producer has placed its late records before all that it sends to the child itself. So the child takes them only in that order.
+    private Task<AppendResult>? KeepLateOrder(in AppendRequest request, ProducerStamp? stamp)
+    {
+        if (request.LateProducerId is not { } late)
+        {
+            bool wouldOvertake = stamp is { } own && partition.Splits.AwaitsLateBatch(own.ProducerId) && !producers.Contains(own.ProducerId);
+            return !wouldOvertake ? null : partition.RefuseForNow(request, AppendResult.Refused(
+                BrokerErrorCode.Overloaded, $"The producer still has older records for {partition.Name} in its parent's batches. Retry."));
+        }
+        if (producers.Contains(late))
+        {
+            services.Metrics.BatchRefused(BrokerErrorCode.InvalidRecord);
+            return Task.FromResult(Refuse(
+                BrokerErrorCode.InvalidRecord,
+                $"'{partition.Topic}' was split, and the batch comes too late: {partition.Name} already has newer records of its producer. "
+                + "Storing it could break the order of a key."));
+        }
+        partition.Splits.NoteLateBatch(late);
         return null;
     }
 

@@ -133,6 +133,9 @@ internal sealed class PartitionProducers
     /// <param name="originalOffset">For a duplicate, the base offset of the original batch; otherwise -1.</param>
     public SequenceCheck Check(in ProducerStamp stamp, out long originalOffset) => _pending.Check(stamp, out originalOffset);
 
+    /// <summary>Whether a batch of a producer is sequenced.</summary>
+    public bool Contains(long producerId) => _pending.Contains(producerId);
+
     /// <summary>Whether the marker of a producer's transaction is sequenced.</summary>
     public bool HasEnded(long producerId, int number) => _pending.HasEnded(producerId, number);
 

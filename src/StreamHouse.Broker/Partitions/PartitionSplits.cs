@@ -19,6 +19,15 @@ internal enum SplitStep
 /// </summary>
 internal sealed class PartitionSplits(PartitionWriter partition, Lock partitionLock, PartitionLog log, TimeProvider clock, FailureLatch latch)
 {
+    // franz-go retries after it has read the metadata, which it does at most every 5 s. This leaves room for two such waits.
+    private static readonly TimeSpan RetryTime = TimeSpan.FromSeconds(12);
+
+    // A producer sends the batches that it has queued for a parent one after the other.
+    private static readonly TimeSpan NextBatchTime = TimeSpan.FromSeconds(2);
+
+    // As a parent: the producers that a front end has refused. As a child: those that still have batches for an ancestor.
+    private AwaitedProducers? _retrying;
+    private AwaitedProducers? _late;
     private volatile bool _isSplit;
     private bool _wasOpened;
     private long _acceptingSince;
@@ -111,6 +120,35 @@ internal sealed class PartitionSplits(PartitionWriter partition, Lock partitionL
     /// <summary>Notes that a producer still sends moved keys.</summary>
     public void NoteMovedKey() => _movedKeyAt = clock.GetTimestamp();
 
+    /// <summary>Takes the lock, and makes a parent wait for a producer's retry. Returns whether the parent still takes all moved keys.</summary>
+    /// <param name="producerId">The producer, or -1 if it is not idempotent.</param>
+    public bool AwaitRetry(long producerId)
+    {
+        lock (partitionLock)
+        {
+            (_retrying ??= new(clock)).Add(producerId, RetryTime);
+            return Refused == Settled && IsDue;
+        }
+    }
+
+    /// <summary>Takes the lock, and makes a child refuse a producer's batches until its retry has come through an ancestor.</summary>
+    public void AwaitLateBatch(long producerId)
+    {
+        lock (partitionLock)
+        {
+            (_late ??= new(clock)).Add(producerId, RetryTime);
+        }
+    }
+
+    /// <summary>Notes a batch of a producer, or of -1 if it is not idempotent. That ends the wait for its retry.</summary>
+    public void NoteBatch(long producerId) => _retrying?.Remove(producerId);
+
+    /// <summary>Notes that an ancestor has passed on records of a producer. More may follow.</summary>
+    public void NoteLateBatch(long producerId) => (_late ??= new(clock)).Add(producerId, NextBatchTime);
+
+    /// <summary>Whether older records of a producer may still come through an ancestor.</summary>
+    public bool AwaitsLateBatch(long producerId) => _late?.Contains(producerId) == true;
+
     /// <summary>Notes that a mirror is promoted. It has copied moved keys until now, whenever it has learnt of the splits.</summary>
     public void EndCopying() => _refusedFrom = log.End;
 
@@ -140,12 +178,17 @@ internal sealed class PartitionSplits(PartitionWriter partition, Lock partitionL
         Invariant.Check(Settled <= Refused && Refused <= (Moved?.Last ?? 0), "A parent refuses only the keys of splits that it knows.", latch);
     }
 
-    // Begins to refuse the moved keys of the last split, if none has come for a while or its time is over.
+    // Begins to refuse the moved keys of the last split, if none has come or been due for a while, or if its time is over.
     private void StopAccepting(SplitOptions options)
     {
         if (Moved is not { } moved || moved.Last <= Refused)
         {
             return;
+        }
+        bool awaitsRetry = _retrying?.ContainsAny() == true || partition.Refused.AwaitsRetry();
+        if (awaitsRetry)
+        {
+            NoteMovedKey();
         }
         bool isQuiet = clock.GetElapsedTime(_movedKeyAt) >= options.QuietTime;
         if (isQuiet || clock.GetElapsedTime(_acceptingSince) >= options.AcceptTimeMax)

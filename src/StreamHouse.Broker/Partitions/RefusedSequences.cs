@@ -91,6 +91,19 @@ internal sealed class RefusedSequences(int producersMax, TimeProvider clock)
         }
     }
 
+    /// <summary>Whether a producer is still expected to send a refused batch again.</summary>
+    public bool AwaitsRetry()
+    {
+        if (IsEmpty)
+        {
+            return false;
+        }
+        lock (_lock)
+        {
+            return _lowest.Values.Any(refused => refused.Refusal.Error.IsRetriable() && clock.GetElapsedTime(refused.Since) < ResentWithin);
+        }
+    }
+
     // Returns what is remembered of a producer, without what is over.
     private Refused? Recall(long producerId)
     {

@@ -63,6 +63,9 @@ internal sealed class ProducerTable(int producersMax)
     /// <summary>Number of remembered producers.</summary>
     public int Count => _producers.Count;
 
+    /// <summary>Whether a producer is remembered.</summary>
+    public bool Contains(long producerId) => _producers.ContainsKey(producerId);
+
     /// <summary>Compares a batch with the producer's earlier ones.</summary>
     /// <param name="stamp">The batch's stamp.</param>
     /// <param name="originalOffset">For a duplicate, the base offset of the original batch; otherwise -1.</param>

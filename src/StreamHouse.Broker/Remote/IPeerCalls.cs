@@ -30,6 +30,11 @@ public interface IPeerCalls : IWitnessCalls, ILeaderCalls
     Task<QueueAnswer> AskQueueAsync(ClusterNode leader, QueueCall call, CancellationToken ct) =>
         throw new BrokerException(BrokerErrorCode.InvalidRequest, "These connections carry no requests of queues.");
 
+    /// <summary>Asks a server about the clients of a split topic. Waits 2 s at most.</summary>
+    /// <exception cref="BrokerException">The process did not answer, or has an older version.</exception>
+    Task<SplitAnswer> AskSplitAsync(ClusterNode server, SplitCall call) =>
+        throw new BrokerException(BrokerErrorCode.InvalidRequest, "These connections carry no requests of splits.");
+
     /// <summary>See <see cref="IPartitions.ListProducersAsync"/>.</summary>
     /// <exception cref="BrokerException">The process refused the request, or did not answer.</exception>
     Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(ClusterNode leader, TopicPartition partition, CancellationToken ct);

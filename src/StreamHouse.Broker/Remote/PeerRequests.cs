@@ -30,6 +30,9 @@ public sealed class PeerRequests
     public Func<QueueCall, CancellationToken, Task<QueueAnswer>> AnswerQueueAsync { get; internal init; } =
         static (_, _) => throw new BrokerException(BrokerErrorCode.InvalidRequest, "This server has no queues.");
 
+    /// <summary>Serves <see cref="IPeerCalls.AskSplitAsync"/>.</summary>
+    public Func<SplitCall, SplitAnswer> AnswerSplit { get; internal init; } = static _ => new();
+
     /// <summary>Answers <see cref="IWitnessCalls"/>. Null for a unified server.</summary>
     internal Witness? Witness { get; init; }
 

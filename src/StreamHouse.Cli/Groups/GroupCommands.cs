@@ -112,7 +112,7 @@ internal static class GroupCommands
         Option<bool> off = new("--off") { Description = "Refuse it again" };
         Option<OutputFormat> output = Output.Option();
         HelpfulCommand command = new(
-            "allow-unordered", "Lets a Kafka Streams application read a split topic below its split offsets, out of order",
+            "allow-unordered", "Lets a Kafka Streams application, or a group that never commits, read a split topic out of order",
             "streamctl group allow-unordered billing")
         {
             name, off, output,

@@ -19,15 +19,27 @@ public interface ISplits
     /// <exception cref="BrokerException">See <see cref="SplitAsync"/>.</exception>
     Task<SplitPlan> SplitOnceAsync(TopicDescription topic, CancellationToken ct);
 
-    /// <summary>Lists the children that a group may not read yet, among the topics in which it has offsets.</summary>
+    /// <summary>Lists the children that a group may not read yet, among the topics that it reads or has offsets in.</summary>
     Task<IReadOnlyList<WaitingChild>> ListWaitingAsync(string group, CancellationToken ct);
 
     /// <summary>
     /// Appends a batch of a producer that cannot place its records again. If the parent refuses its moved keys, each record goes to its key's
     /// partition, and the result has no offset. The caller must hold back the producer's later batches until this one has succeeded.
+    /// A child that has newer records of the producer refuses the batch with <see cref="BrokerErrorCode.InvalidRecord"/>.
     /// </summary>
     /// <param name="request">A batch that belongs to no transaction.</param>
     Task<AppendResult> AppendLateAsync(AppendRequest request) => throw new NotSupportedException("This broker stores no batches.");
+
+    /// <summary>Reports that the caller has refused a batch for a split topic, so that the split waits for the retry. It never fails.</summary>
+    /// <param name="partition">The batch's partition.</param>
+    /// <param name="producerId">Its producer, or -1 if that is not idempotent.</param>
+    /// <param name="isPassedOn">Whether the retry goes to <see cref="AppendLateAsync"/>.</param>
+    Task AwaitRetryAsync(TopicPartition partition, long producerId, bool isPassedOn) => Task.CompletedTask;
+
+    /// <summary>Reports where a client begins to read a partition. A group that begins beyond a split offset needs no commit there.</summary>
+    void NoteStart(TopicPartition partition, string clientId, long offset)
+    {
+    }
 }
 
 /// <summary>A split that has passed its checks.</summary>

@@ -74,6 +74,9 @@ public readonly record struct AppendRequest(TopicPartition Partition, BufferSlic
     /// <summary>Whether the engine stores the records elsewhere if the partition refuses their moved keys for ever.</summary>
     internal bool IsLate { get; init; }
 
+    /// <summary>The idempotent producer from whose late batch the engine has made this one for a child. Otherwise null.</summary>
+    internal long? LateProducerId { get; init; }
+
     /// <summary>The splits up to this number of partitions were applied to the batch's keys.</summary>
     internal int KeysCheckedFor { get; init; }
 

@@ -44,6 +44,9 @@ internal sealed class KafkaClient(KafkaEndpoint listener, IPEndPoint remote, IPE
     /// <summary>The client's library, once it has named it.</summary>
     public ClientSoftware? Software { get; set; }
 
+    /// <summary>Whether it is franz-go. Some of its versions name their library only on the first connection to a server.</summary>
+    public bool IsFranzGo => Software?.IsFranzGo ?? Id == "kgo";
+
     /// <summary>A hash of the client's host and library, which all its connections share.</summary>
     public long Origin => (long)StableHash.Of($"{Printable(Remote.Address)} {Software}");
 
@@ -61,6 +64,9 @@ internal sealed class KafkaClient(KafkaEndpoint listener, IPEndPoint remote, IPE
 
     /// <summary>The promised ends that this connection has learnt.</summary>
     public SeenPromises Promises { get; } = new();
+
+    /// <summary>The partitions that the client may be about to begin.</summary>
+    public AskedOffsets Asked { get; } = new();
 
     /// <summary>The partitions that the client seeks here in vain. Null unless it is librdkafka.</summary>
     public StrayPartitions? Strays =>

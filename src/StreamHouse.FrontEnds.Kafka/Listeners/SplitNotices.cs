@@ -42,7 +42,7 @@ internal sealed class SplitNotices(ITopicCatalog topics, TimeProvider clock)
         foreach (KafkaConnection connection in table.Connections)
         {
             KafkaClient client = connection.Client;
-            if (client.Software is { IsFranzGo: true })
+            if (client.IsFranzGo)
             {
                 // A lost connection tells it nothing. Its next batch gets a refusal on this one.
                 continue;

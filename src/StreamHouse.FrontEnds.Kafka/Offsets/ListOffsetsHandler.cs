@@ -51,6 +51,7 @@ internal sealed class ListOffsetsHandler(IBroker broker, KafkaOptions options, T
         ListOffsetsResponse.Partition[] found = await PartitionQuestions.AnswerAsync(
             questions, q => FindAsync(q, request, patience, call), call.Client.Closed);
         await KeepPromisesAsync(questions, found, call);
+        NoteStarts(questions, found, call.Client);
         return new ListOffsetsResponse
         {
             Topics = [.. questions.Zip(found).GroupBy(a => a.First.Name, a => a.Second).Select(t => new ListOffsetsResponse.Topic
@@ -70,6 +71,27 @@ internal sealed class ListOffsetsHandler(IBroker broker, KafkaOptions options, T
 
     private static ListOffsetsResponse.Partition Failed(int partition, KafkaErrorCode error) =>
         new() { PartitionIndex = partition, ErrorCode = error };
+
+    private void NoteStarts(List<Question> questions, ListOffsetsResponse.Partition[] found, KafkaClient client)
+    {
+        foreach ((Question asked, ListOffsetsResponse.Partition answer) in questions.Zip(found))
+        {
+            if (asked.Topic is not { } topic || answer.ErrorCode != KafkaErrorCode.None || answer.Offset < 0)
+            {
+                continue;
+            }
+
+            // franz-go fetches on another connection, but it asks only for the offset that it needs.
+            if (client.IsFranzGo)
+            {
+                broker.Splits?.NoteStart(new TopicPartition(topic, asked.Partition), client.Id ?? "", answer.Offset);
+            }
+            else
+            {
+                client.Asked.Add(new TopicPartition(topic, asked.Partition));
+            }
+        }
+    }
 
     // A member that resets to the start needs no promise, so its question counts too.
     private async ValueTask KeepPromisesAsync(List<Question> questions, ListOffsetsResponse.Partition[] found, KafkaCall call)

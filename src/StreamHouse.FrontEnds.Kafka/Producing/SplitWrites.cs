@@ -17,40 +17,39 @@ internal sealed class SplitWrites(IBroker broker, TimeProvider clock)
     // franz-go keeps its metadata for five minutes by default.
     private static readonly TimeSpan CachedTime = TimeSpan.FromMinutes(10);
 
-    private readonly HashSet<(IPAddress Address, long Producer, TopicId Topic, int Partitions)> _told = [];
+    // The franz-go producers that have got a refusal.
+    private readonly HashSet<Producer> _told = [];
+    private volatile bool _hasTold;
 
     /// <summary>Whether the keys of a batch may be read here, which can take long.</summary>
     public bool MayTakeLong(KafkaClient client, TopicDescription topic) =>
         topic.Splits is { } splits && (splits.IsSplitting || client.Held?.IsHolding == true || MayBeCached(client, splits));
 
-    /// <summary>Whether the client must read the metadata before it writes. That lasts for the connection.</summary>
+    /// <summary>
+    /// Whether the client must read the metadata before it writes. That lasts for the connection. The split then waits for the batch's retry.
+    /// </summary>
     public bool MustTell(KafkaClient client, TopicDescription topic, int partition, ReadOnlySpan<byte> batch)
     {
         bool isOutdated = !client.Topics.TryWrite(topic);
-        if (topic.Splits is not { } splits || !MayBeCached(client, splits) || batch.Length < RecordBatchLayout.Records)
+        if (topic.Splits is not { } splits || batch.Length < RecordBatchLayout.Records)
         {
             return isOutdated;
         }
+        Producer producer = ProducerOf(client, topic, batch);
+        bool isCached = client.IsFranzGo && MayBeCached(client, splits);
 
         // On a new connection only the keys show old metadata. The retry has the same keys, so each producer is told once.
-        (IPAddress, long, TopicId, int) producer = (client.Remote.Address, new RecordBatchView(batch).ProducerId, topic.Id, topic.Partitions);
-        if (!isOutdated && !HasMovedKey(topic, partition, batch))
+        if (isCached && (isOutdated || HasMovedKey(topic, partition, batch)) && TryTell(producer))
         {
-            return false;
+            isOutdated = true;
+            client.Topics.NoteMovedKey();
         }
-        lock (_told)
+        if (isOutdated && (splits.IsSplitting || isCached))
         {
-            if (_told.Count >= ToldMax)
-            {
-                _told.Clear();
-            }
-            if (!_told.Add(producer) && !isOutdated)
-            {
-                return false;
-            }
+            bool isPassedOn = isCached && !ProducedBatch.IsTransactional(batch);
+            _ = broker.Splits?.AwaitRetryAsync(new TopicPartition(topic.Id, partition), producer.Id, isPassedOn);
         }
-        client.Topics.NoteMovedKey();
-        return true;
+        return isOutdated;
     }
 
     /// <summary>Passes a batch of a split topic to the broker, after a wait if its partition is closed, or if a late batch precedes it.</summary>
@@ -58,7 +57,8 @@ internal sealed class SplitWrites(IBroker broker, TimeProvider clock)
     {
         // franz-go retries a batch in the partition that it chose first, whatever it learns meanwhile.
         TopicDescription topic = produce.Topic!;
-        bool isLate = MayBeCached(client, topic.Splits!) && !ProducedBatch.IsTransactional(batch.Span) && HasMovedKey(topic, partition, batch.Span);
+        bool isCached = MayBeCached(client, topic.Splits!) && (client.IsFranzGo || WasTold(client, topic, batch.Span));
+        bool isLate = isCached && !ProducedBatch.IsTransactional(batch.Span) && HasMovedKey(topic, partition, batch.Span);
         return isLate || client.Late?.HoldsUp(topic, partition) == true
             ? AppendInTurn(client, produce, partition, batch, acks, timeoutMs, isLate)
             : AppendNow(client, produce, partition, batch, acks, timeoutMs);
@@ -106,8 +106,33 @@ internal sealed class SplitWrites(IBroker broker, TimeProvider clock)
         });
     }
 
+    private static Producer ProducerOf(KafkaClient client, TopicDescription topic, ReadOnlySpan<byte> batch) =>
+        new(client.Remote.Address, Math.Max(-1, new RecordBatchView(batch).ProducerId), topic.Id, topic.Partitions);
+
+    // A producer that was told may come back on a connection on which it does not name its library.
     private bool MayBeCached(KafkaClient client, TopicSplits splits) =>
-        client.Software is { IsFranzGo: true } && clock.GetUtcNow() - splits.Children[^1].StartedAt < CachedTime;
+        (client.IsFranzGo || (client.Software is null && _hasTold)) && clock.GetUtcNow() - splits.Children[^1].StartedAt < CachedTime;
+
+    private bool TryTell(Producer producer)
+    {
+        lock (_told)
+        {
+            if (_told.Count >= ToldMax)
+            {
+                _told.Clear();
+            }
+            _hasTold = true;
+            return _told.Add(producer);
+        }
+    }
+
+    private bool WasTold(KafkaClient client, TopicDescription topic, ReadOnlySpan<byte> batch)
+    {
+        lock (_told)
+        {
+            return batch.Length >= RecordBatchLayout.Records && _told.Contains(ProducerOf(client, topic, batch));
+        }
+    }
 
     // The broker refuses a damaged batch later.
     private bool HasMovedKey(TopicDescription topic, int partition, ReadOnlySpan<byte> batch)
@@ -130,4 +155,6 @@ internal sealed class SplitWrites(IBroker broker, TimeProvider clock)
         }
         return false;
     }
+
+    private readonly record struct Producer(IPAddress Address, long Id, TopicId Topic, int Partitions);
 }

@@ -36,6 +36,7 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
 
     private static readonly TimeSpan ReplicasTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ClaimTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan SplitTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan TailsTimeout = TimeSpan.FromSeconds(3);
 
     private readonly ConcurrentDictionary<Guid, Peer> _peers = new();
@@ -136,6 +137,13 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
     public Task<T> AskGroupAsync<T>(ClusterNode coordinator, GroupCall<T> call, CancellationToken ct) => AskInJsonAsync<T>(coordinator, call, ct);
 
     public Task<QueueAnswer> AskQueueAsync(ClusterNode leader, QueueCall call, CancellationToken ct) => AskInJsonAsync<QueueAnswer>(leader, call, ct);
+
+    public async Task<SplitAnswer> AskSplitAsync(ClusterNode server, SplitCall call)
+    {
+        AskGroupRequest request = new() { Kind = nameof(SplitCall), Call = GroupCallCodec.Encode(call) };
+        AskGroupResponse response = await AskAsync(server, c => c.AskGroupAsync(request, deadline: DateTime.UtcNow + SplitTimeout));
+        return GroupCallCodec.Decode<SplitAnswer>(response.Answer);
+    }
 
     private async Task<T> AskInJsonAsync<T>(ClusterNode coordinator, object call, CancellationToken ct)
     {

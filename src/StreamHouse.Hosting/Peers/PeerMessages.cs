@@ -52,6 +52,10 @@ internal static class PeerMessages
         {
             request.Transaction = new AppendRequest.Types.Transaction { TransactionalId = claim.TransactionalId, AddsPartition = claim.AddsPartition };
         }
+        if (append.Request.LateProducerId is { } late)
+        {
+            request.LateProducerId = late;
+        }
         if (append.Missing is { } missing)
         {
             request.MissingSequence = missing.Sequence;
@@ -66,6 +70,7 @@ internal static class PeerMessages
         {
             Hop = append.Message.Traceparent.Length == 0 ? null : new RemoteSpan(append.Message.Traceparent, append.Message.Tracestate),
             Transaction = append.Message.Transaction is { } claim ? new TransactionClaim(claim.TransactionalId, claim.AddsPartition) : null,
+            LateProducerId = append.Message.HasLateProducerId ? append.Message.LateProducerId : null,
         },
         append.Message.Attempt, append.Message.Position,
         append.Message.HasMissingSequence

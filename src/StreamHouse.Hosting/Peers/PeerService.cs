@@ -126,6 +126,10 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
     private async Task<AskGroupResponse> AskGroupAsync(AskGroupRequest request, ServerCallContext context)
     {
         using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
+        if (request.Kind == nameof(SplitCall))
+        {
+            return new AskGroupResponse { Answer = GroupCallCodec.Encode(peer.AnswerSplit(GroupCallCodec.Decode<SplitCall>(request.Call))) };
+        }
         if (request.Kind == nameof(QueueCall))
         {
             using QueueAnswer answer = await peer.AnswerQueueAsync(GroupCallCodec.Decode<QueueCall>(request.Call), end.Token);

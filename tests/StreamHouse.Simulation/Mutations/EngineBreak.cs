@@ -528,6 +528,9 @@ internal enum EngineBreak
     /// <summary>A group must commit beyond the markers at the end of a parent.</summary>
     WaitForMarker,
 
+    /// <summary>A parent does not wait for the producers that were refused.</summary>
+    ForgetRefusedProducer,
+
     /// <summary>A mirror does not compare its last record with the source.</summary>
     SkipFingerprint,
 

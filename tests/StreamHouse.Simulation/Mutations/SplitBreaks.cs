@@ -18,7 +18,8 @@ internal static class SplitBreaks
             + "{ answer = moved; return true; }"),
         new(ChildWithoutOffset, "SplitSql", "groups.Union(readers)", "groups.Take(0)"),
         new(ChildWithoutOffset, "JoinedEnds", "c.Child >= _partitionsAtJoin[topic.Id]", "false"),
-        new(AssignChildEarly, "ChildJudge", "(hasOffset || waitsForFirstCommit)", "false"),
+        new(AssignChildEarly, "ChildJudge", "positions.GetValueOrDefault(split.Parent)", "long.MaxValue"),
+        new(ForgetRefusedProducer, "PartitionSplits", "if («awaitsRetry»)", "false"),
         new(WaitForMarker, "ChildJudge", "!filter.Hides(batches.Current)", "true"),
     ];
 
@@ -30,6 +31,7 @@ internal static class SplitBreaks
         DeliberateBreak.Engine(RefuseStoredRetry, "checks the keys before it recognizes a retry", "splits", 6, 100),
         DeliberateBreak.Engine(ChildWithoutOffset, "gives groups no offsets in the children", "idle parent", 1, 10),
         DeliberateBreak.Engine(AssignChildEarly, "assigns a child before the group has finished its parent", "splits", 15, 100),
+        DeliberateBreak.Engine(ForgetRefusedProducer, "ends a parent before a refused producer has retried", "slow retry", 1, 10),
         DeliberateBreak.Engine(WaitForMarker, "waits for a commit beyond the markers of a parent", "idle parent", 1, 10),
     ];
 }

@@ -68,6 +68,14 @@ internal sealed class SplitRun
         }
     }
 
+    /// <summary>Begins a split at any server, which then refuses a batch for partition 0, as Kafka's front end does.</summary>
+    public Task BeginWithRefusalAsync() => AskAsync(async b =>
+    {
+        await b.Splits.SplitAsync(Topic.Id, Hash, dryRun: false, CancellationToken.None);
+        await b.Splits.AwaitRetryAsync(new(Topic.Id, 0), producerId: -1, isPassedOn: false);
+        return true;
+    });
+
     /// <summary>Writes a record without a key in a transaction. It may fail, and stay open until its timeout.</summary>
     public Task TryTransactAsync(int partition, bool commits) => TryAskAsync(async b =>
     {

@@ -1,4 +1,5 @@
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Simulation.Checkers;
 using StreamHouse.Simulation.Quorums;
 using StreamHouse.Simulation.Scenarios;
 using StreamHouse.Simulation.World.Nodes;
@@ -15,7 +16,7 @@ internal sealed class SplitScenarios(string name, Func<SimRun, SplitRun, Task> s
     public static IReadOnlyList<Scenario> Incidents { get; } =
     [
         new SplitScenarios("calm split", CalmAsync), new SplitScenarios("idle parent", IdleParentAsync),
-        new SplitScenarios("split unseen", UnseenAsync),
+        new SplitScenarios("split unseen", UnseenAsync), new SplitScenarios("slow retry", SlowRetryAsync),
     ];
 
     public override string Name => name;
@@ -85,6 +86,25 @@ internal sealed class SplitScenarios(string name, Func<SimRun, SplitRun, Task> s
         await run.WorkAsync([], TimeSpan.FromSeconds(2));
         await split.TryTransactAsync(0, commits: false);
         await split.SplitAsync(TimeSpan.FromSeconds(2));
+        await split.SendAsync(split.MakeMoved(), 1);
+        await split.AuditAsync();
+    }
+
+    // A server tells a producer of the split by a refusal, and the retry takes as long as that of franz-go.
+    private static async Task SlowRetryAsync(SimRun run, SplitRun split)
+    {
+        await SharedCluster.StartAsync(run, 2, 1);
+        await split.CreateAsync(1, Durability.Object);
+        await split.AddGroupAsync("group", isClassic: run.Random.Chance(0.5));
+        await split.SendAsync(split.MakeMoved(), 0);
+        await split.BeginWithRefusalAsync();
+        await run.Kernel.DelayAsync(TimeSpan.FromSeconds(5));
+        KeyedRecord retried = split.MakeMoved();
+        await split.SendAsync(retried, 0);
+        if (retried.IsRefused)
+        {
+            throw new InvariantException("The parent has ended before the retry of a producer that was refused for the split.");
+        }
         await split.SendAsync(split.MakeMoved(), 1);
         await split.AuditAsync();
     }

@@ -42,6 +42,12 @@ internal sealed class DirectPeerCalls(Func<ClusterNode, LocalBroker?> find) : IP
         return GroupCallCodec.Decode<QueueAnswer>(GroupCallCodec.Encode(answer));
     }
 
+    public Task<SplitAnswer> AskSplitAsync(ClusterNode server, SplitCall call)
+    {
+        SplitAnswer answer = Require(server).Peer.AnswerSplit(GroupCallCodec.Decode<SplitCall>(GroupCallCodec.Encode(call)));
+        return Task.FromResult(GroupCallCodec.Decode<SplitAnswer>(GroupCallCodec.Encode(answer)));
+    }
+
     public async Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(ClusterNode leader, TopicPartition partition, CancellationToken ct) =>
         [.. (await Require(leader).Partitions.ListProducersAsync(partition, ct)).Select(p => PeerMessages.Of(PeerMessages.Of(p)))];
 

@@ -1,5 +1,6 @@
 using System.Text;
 using StreamHouse.Broker;
+using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Kafka;
@@ -71,6 +72,55 @@ public sealed class SplitKafkaTests
         (rig.Engine.Status(topic).LogEndOffset, rig.Engine.Status(topic, 1).LogEndOffset).ShouldBe((0, 1));
 
         async Task<KafkaErrorCode> FetchAsync() => (await consumer.FetchAsync(RawClient.FetchOf("t", 0))).Responses[0].Partitions[0].ErrorCode;
+    }
+
+    [Fact]
+    public async Task Told_producer_is_known_on_a_connection_that_names_no_library()
+    {
+        await using ListenerRig rig = await ListenerRig.StartAsync(broker: Quick);
+        TopicDescription topic = await rig.CreateTopicAsync();
+        await rig.Engine.Broker.Splits.SplitAsync(topic.Id, KeyHash.Murmur2, dryRun: false, Ct);
+        await UntilOpenAsync(rig);
+
+        (await (await ConnectFranzGoAsync(rig)).ProduceAsync("t", Moved)).ErrorCode.ShouldBe(KafkaErrorCode.NotLeaderOrFollower);
+
+        (await (await rig.ConnectAsync()).ProduceAsync("t", BatchOf(0, 1))).ErrorCode.ShouldBe(KafkaErrorCode.InvalidRecord);
+        (await (await rig.ConnectAsync()).ProduceAsync("t", Moved)).ErrorCode.ShouldBe(KafkaErrorCode.None);
+        rig.Engine.Status(topic, 1).LogEndOffset.ShouldBe(1);
+    }
+
+    [Fact]
+    public async Task Child_takes_no_newer_record_before_the_retry_of_a_told_producer()
+    {
+        await using ListenerRig rig = await ListenerRig.StartAsync(broker: Quick);
+        TopicDescription topic = await rig.CreateTopicAsync();
+        await rig.Engine.Broker.Splits.SplitAsync(topic.Id, KeyHash.Murmur2, dryRun: false, Ct);
+        await UntilOpenAsync(rig);
+        (byte[] older, byte[] newer) = (BatchOf(0, 1, 1), BatchOf(0, 1));
+
+        (await (await ConnectFranzGoAsync(rig)).ProduceAsync("t", older)).ErrorCode.ShouldBe(KafkaErrorCode.NotLeaderOrFollower);
+
+        (await rig.Engine.Append(topic, newer, 1)).Error.ShouldBe(BrokerErrorCode.Overloaded);
+        (await (await ConnectFranzGoAsync(rig)).ProduceAsync("t", older)).ErrorCode.ShouldBe(KafkaErrorCode.None);
+        await Eventually.TrueAsync(async () => (await rig.Engine.Append(topic, newer, 1)).BaseOffset == 2);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Start_of_a_reader_is_its_fetch_after_a_question_or_the_answer_to_franz_go(bool isFranzGo)
+    {
+        await using ListenerRig rig = await ListenerRig.StartAsync(broker: Quick);
+        TopicDescription topic = await rig.CreateTopicAsync();
+        await rig.Engine.Append(topic, BatchOf(0, 0, 0));
+        RawClient client = await (isFranzGo ? ConnectFranzGoAsync(rig) : rig.ConnectAsync());
+
+        await client.CallAsync<ListOffsetsRequest, ListOffsetsResponse>(
+            new() { ReplicaId = -1, Topics = [new() { Name = "t", Partitions = [new() { PartitionIndex = 0, Timestamp = -1 }] }] }, 2);
+        await client.FetchAsync(RawClient.FetchOf("t", 1));
+        await client.FetchAsync(RawClient.FetchOf("t", 0));
+
+        rig.Engine.Broker.Peer.AnswerSplit(new([new(topic.Id, 0)]) { Readers = ["raw"] }).Starts.ShouldBe([isFranzGo ? 2 : 1]);
     }
 
     [Theory]

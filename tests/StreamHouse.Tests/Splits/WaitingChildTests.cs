@@ -60,14 +60,35 @@ public sealed class WaitingChildTests : SplitRig
     }
 
     [Fact]
-    public async Task Group_without_offsets_waits_only_for_a_while()
+    public async Task Group_that_never_commits_gets_no_child_unless_it_accepts_disorder()
     {
+        await RestartAsync(Quick with { FirstCommitWait = TimeSpan.Zero });
         await SplitTwiceAsync();
+
         (await StepAsync(isClassic: false)).ShouldBe([0]);
+        (await Broker.Splits.ListWaitingAsync("g", Ct)).ShouldBe([new WaitingChild("t", 1, 0, 2), new("t", 2, 0, 3), new("t", 3, 0, 2)]);
 
-        await RestartAsync(Quick with { FirstCommitWait = TimeSpan.FromMilliseconds(1) });
-
+        await AllowUnorderedAsync();
         await UntilAssignedAsync(isClassic: false, 0, 1, 2, 3);
+        (await Broker.Splits.ListWaitingAsync("g", Ct)).ShouldBeEmpty();
+    }
+
+    // Each review before a classic assignment is complete when the member gets its partitions.
+    [Theory]
+    [InlineData("", new long[] { 3 }, new[] { 0, 1, 2 })]
+    [InlineData("", new long[] { 2 }, new[] { 0, 1 })]
+    [InlineData("", new long[] { 0, 3 }, new[] { 0 })]
+    [InlineData("another", new long[] { 3 }, new[] { 0 })]
+    public async Task Group_without_commits_gets_the_children_whose_split_offsets_it_began_beyond(string client, long[] starts, int[] assigned)
+    {
+        await RestartAsync(Quick with { FirstCommitWait = TimeSpan.Zero });
+        await SplitTwiceAsync();
+        Broker.Splits.NoteStart(new(Topic.Id, 0), "", 0);
+        (await StepAsync(isClassic: true)).ShouldBe([0]);
+
+        Array.ForEach(starts, start => Broker.Splits.NoteStart(new(Topic.Id, 0), client, start));
+
+        (await JoinAndSyncAsync(Topic.Partitions)).ShouldBe(assigned);
     }
 
     [Theory]
@@ -76,6 +97,7 @@ public sealed class WaitingChildTests : SplitRig
     public async Task Offset_that_a_split_gave_is_no_commit_of_the_group(bool isClassic)
     {
         await RestartAsync(Quick with { FirstCommitWait = TimeSpan.Zero });
+        await AllowUnorderedAsync();
         await Rig.CreateTopicAsync();
         await StepAsync(isClassic);
         await SplitAsync();
@@ -180,6 +202,7 @@ public sealed class WaitingChildTests : SplitRig
     public async Task Group_that_never_waited_resumes_a_child_without_an_offset_where_it_first_found_it()
     {
         await RestartAsync(Quick with { FirstCommitWait = TimeSpan.Zero });
+        await AllowUnorderedAsync();
         await SplitTwiceAsync();
         (await StepAsync(isClassic: false)).ShouldBe([0, 1, 2, 3]);
         await CommitAsync(_me, (0, 3));
@@ -269,6 +292,9 @@ public sealed class WaitingChildTests : SplitRig
         (await Broker.Groups.CommitOffsetsAsync("g", member, [.. offsets.Select(o => new OffsetCommit(new(Topic.Id, o.Partition), o.Offset))], Ct))
         .ShouldAllBe(error => error == BrokerErrorCode.None);
 
+    private Task AllowUnorderedAsync() =>
+        Broker.Cluster.ChangeGroupSettingsAsync("g", new Dictionary<string, string?> { [GroupSettings.UnorderedSplitsName] = "true" }, Ct);
+
     private Task UntilAssignedAsync(bool isClassic, params int[] partitions) =>
         Eventually.TrueAsync(async () => (await StepAsync(isClassic)).SequenceEqual(partitions));
 
@@ -303,6 +329,11 @@ public sealed class WaitingChildTests : SplitRig
         {
             return _owned;
         }
+        return await JoinAndSyncAsync(known);
+    }
+
+    private async Task<int[]> JoinAndSyncAsync(int known)
+    {
         JoinResult joined = await JoinAsync(_me.MemberId);
         _me = new(joined.MemberId, joined.Generation);
         SyncResult synced = await Broker.Groups.SyncAsync(

@@ -12,7 +12,8 @@ using StreamHouse.Records;
 namespace StreamHouse.Broker.Elasticity.Splitting;
 
 /// <summary>See <see cref="ISplits.AppendLateAsync"/>. Thread-safe.</summary>
-internal sealed class LateAppends(IPartitions partitions, ITopicCatalog topics, BufferPool buffers, int decompressedBytesMax, FailureLatch latch)
+internal sealed class LateAppends(
+    IPartitions partitions, ITopicCatalog topics, SplitClients clients, BufferPool buffers, int decompressedBytesMax, FailureLatch latch)
 {
     private const long PartIdMin = 1L << 62;
 
@@ -30,13 +31,22 @@ internal sealed class LateAppends(IPartitions partitions, ITopicCatalog topics, 
         try
         {
             AppendResult whole = await partitions.Append(request with { IsLate = true });
-            return whole.Error == BrokerErrorCode.KeyMoved ? await PassOnAsync(request, whole.LogStartOffset) : whole;
+            AppendResult result = whole.Error == BrokerErrorCode.KeyMoved ? await PassOnAsync(request, whole.LogStartOffset) : whole;
+            if (result.Error.IsRetriable() && ProducerOf(request) is { } producerId)
+            {
+                await clients.AwaitRetryAsync(request.Partition, producerId, isPassedOn: true);
+            }
+            return result;
         }
         finally
         {
             request.Batch.Owner.Release();
         }
     }
+
+    private static long? ProducerOf(in AppendRequest request) =>
+        request.Batch.Length >= RecordBatchLayout.Records && new RecordBatchView(request.Batch.Span) is { HasProducerId: true } batch
+            ? batch.ProducerId : null;
 
     private static AppendResult Retry(TopicPartition parent) =>
         AppendResult.Refused(BrokerErrorCode.Overloaded, $"Partition {parent.Partition} is being split. Retry.");
@@ -61,12 +71,20 @@ internal sealed class LateAppends(IPartitions partitions, ITopicCatalog topics, 
         {
             return Retry(request.Partition);
         }
-        List<Task<AppendResult>> appends = parts.ConvertAll(part => AppendPartAsync(new(topic.Id, part.Home), part.Batch, request.Acks));
+
+        // The parent's own part comes last, because a child may refuse the batch for ever.
+        int parent = request.Partition.Partition;
+        List<Task<AppendResult>> appends =
+            [.. parts.Where(part => part.Home != parent).Select(part => AppendPartAsync(request, part.Home, part.Batch))];
         AppendResult result = default;
         foreach (Task<AppendResult> append in appends)
         {
             AppendResult next = await append;
             result = result.Error == BrokerErrorCode.None ? next : result;
+        }
+        if (result.Error == BrokerErrorCode.None && parts[0].Home == parent)
+        {
+            result = await AppendPartAsync(request, parent, parts[0].Batch);
         }
         return result.Error switch
         {
@@ -108,13 +126,17 @@ internal sealed class LateAppends(IPartitions partitions, ITopicCatalog topics, 
         return parts;
     }
 
-    private async Task<AppendResult> AppendPartAsync(TopicPartition home, byte[] batch, Acks acks)
+    private async Task<AppendResult> AppendPartAsync(AppendRequest late, int partition, byte[] batch)
     {
+        TopicPartition home = new(late.Partition.Topic, partition);
         SharedBuffer buffer = buffers.Rent(batch.Length);
         try
         {
             batch.CopyTo(buffer.Span);
-            AppendRequest request = new(home, new BufferSlice(buffer, 0, batch.Length), acks);
+            AppendRequest request = new(home, new BufferSlice(buffer, 0, batch.Length), late.Acks)
+            {
+                LateProducerId = home == late.Partition ? null : ProducerOf(late),
+            };
             if (Peers is null || Cluster?.View.LeaderOf(home) is not { Node: { } leader } lead || partitions.Describe(home).Online)
             {
                 return await partitions.Append(request);

@@ -14,7 +14,7 @@ namespace StreamHouse.Broker.Elasticity.Splitting;
 /// <summary>Checks and begins splits. The leaders of the parents end them. Thread-safe.</summary>
 internal sealed class SplitAdmin(
     IMetadataStore metadata, TopicCatalog catalog, TopicAdmin topics, IPartitions partitions, ChildJudge judge, string agentGroup,
-    LateAppends late, QueueRows queues, int decompressedBytesMax, ILogger logger) : ISplits
+    LateAppends late, SplitClients clients, IGroupCoordinator coordinator, QueueRows queues, int decompressedBytesMax, ILogger logger) : ISplits
 {
     private readonly AgentGroupStore _groups = new(metadata, agentGroup);
 
@@ -33,16 +33,43 @@ internal sealed class SplitAdmin(
                 return waiting;
             }
             IReadOnlyList<GroupOffset> offsets = await _groups.FetchOffsetsAsync(group, ct);
-            HashSet<TopicId> read = [.. offsets.Select(o => o.Partition.Topic)];
+            HashSet<TopicPartition> assigned = await ListAssignedAsync(group, ct);
+            HashSet<TopicId> read = [.. offsets.Select(o => o.Partition).Concat(assigned).Select(partition => partition.Topic)];
             foreach (TopicDescription topic in catalog.All.Where(t => t.Splits is not null && read.Contains(t.Id)))
             {
-                waiting.AddRange((await judge.FindWaitingAsync(topic, offsets, waitsForFirstCommit: false, ct))
+                // Without a commit in a parent, only the coordinator knows whether the group has passed it.
+                Dictionary<int, long> positions = ChildJudge.FindCommits(topic, offsets);
+                foreach (PartitionSplit split in topic.Splits!.Children.Where(c => c.IsOpen && assigned.Contains(new(topic.Id, c.Child))))
+                {
+                    positions.TryAdd(split.Parent, topic.Splits.From(split.Parent)
+                        .Where(c => assigned.Contains(new(topic.Id, c.Child))).Max(c => c.SplitOffset ?? 0));
+                }
+                waiting.AddRange((await judge.FindWaitingAsync(topic, positions, ct))
                     .Select(child => new WaitingChild(topic.Name, child.Key, child.Value.Parent, child.Value.SplitOffset)));
             }
             return waiting;
         });
 
     public Task<AppendResult> AppendLateAsync(AppendRequest request) => late.AppendAsync(request);
+
+    public Task AwaitRetryAsync(TopicPartition partition, long producerId, bool isPassedOn) =>
+        clients.AwaitRetryAsync(partition, producerId, isPassedOn);
+
+    public void NoteStart(TopicPartition partition, string clientId, long offset) => clients.Starts.Note(partition, clientId, offset);
+
+    private async Task<HashSet<TopicPartition>> ListAssignedAsync(string group, CancellationToken ct)
+    {
+        try
+        {
+            GroupDescription described = await coordinator.DescribeAsync(group, ct);
+            return described.ProtocolType != ConsumerProtocol.ProtocolType ? []
+                : [.. described.Members.SelectMany(m => ClassicFormat.Resolve(ConsumerProtocol.ReadAssignment(m.Assignment.Span) ?? [], catalog))];
+        }
+        catch (BrokerException e) when (e.Code.IsRetriable())
+        {
+            return [];
+        }
+    }
 
     private async Task<SplitPlan> BeginAsync(TopicId topic, int? parents, KeyHash? partitioner, bool dryRun, CancellationToken ct)
     {

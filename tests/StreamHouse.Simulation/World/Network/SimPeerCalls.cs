@@ -65,6 +65,9 @@ internal sealed class SimPeerCalls(SimWorld world, SimProcess process) : IPeerCa
         }
     }
 
+    public Task<SplitAnswer> AskSplitAsync(ClusterNode server, SplitCall call) =>
+        AskAsync(server, broker => Task.FromResult(broker.Peer.AnswerSplit(call)), TimeSpan.FromSeconds(2));
+
     public Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(ClusterNode leader, TopicPartition partition, CancellationToken ct) =>
         AskAsync(leader, broker => broker.Partitions.ListProducersAsync(partition, ct));
 
