@@ -94,6 +94,8 @@ public sealed class CopiedRecordTests : MirrorRig
         await CreateAsync();
         await UntilOffsetAsync("billing", 4);
         await Rig.TierAsync(Topic);
+        await Rig.RestartAsync(() => Task.Run(() => Clock.Shift(TimeSpan.FromMinutes(1))));
+        await UntilAsync(m => m.State == MirrorState.Copying);
 
         string warning = (await PromoteAsync(promotion)).Warnings.ShouldHaveSingleItem();
 

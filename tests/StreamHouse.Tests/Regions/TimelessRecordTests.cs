@@ -5,7 +5,7 @@ using StreamHouse.Tests.Engine;
 
 namespace StreamHouse.Tests.Regions;
 
-/// <summary>A record without a timestamp expires by the time of its upload.</summary>
+/// <summary>A record with an old timestamp, or without any, expires by the time of its upload.</summary>
 public sealed class TimelessRecordTests : MirrorRig
 {
     [Theory]
@@ -26,6 +26,21 @@ public sealed class TimelessRecordTests : MirrorRig
         RetentionPolicy.LogStart(segments, Topic.Config, Clock.GetUtcNow(), 0, 2).ShouldBe(1);
 
         (await PromoteAsync()).Warnings.ShouldContain(warning => warning.Contains("Retention keeps"));
+    }
+
+    [Theory]
+    [InlineData(false, -1)]
+    [InlineData(true, -1)]
+    [InlineData(true, 1_000)]
+    public async Task Promotion_does_not_call_a_record_overdue_that_was_just_copied(bool isUploaded, long timestamp)
+    {
+        Set(("retention.ms", "3600000"));
+        Source.Show(0, 2, Timed(0, timestamp), Timed(1, timestamp));
+        await CreateAsync();
+        await Eventually.TrueAsync(() => Rig.Status(Topic).HighWatermark == 2);
+        await (isUploaded ? Rig.TierAsync(Topic) : Task.CompletedTask);
+
+        (await PromoteAsync()).Warnings.ShouldBeEmpty();
     }
 
     private static byte[] Timed(long offset, long timestamp)

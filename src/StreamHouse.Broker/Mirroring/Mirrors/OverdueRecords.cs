@@ -65,7 +65,7 @@ internal sealed class OverdueRecords(LinkServices services, IPartitions partitio
         {
             foreach (PartitionStatus log in (await partitions.ReadAsync(id, ct)).Where(log => log.LogStartOffset < log.HighWatermark))
             {
-                expired.Add((log, Math.Max(await FindOldAsync(log, config, ct), await FindExcessAsync(log, config, ct))));
+                expired.Add((log, await FindExpiredEndAsync(log, config, ct)));
             }
         }
         Invariant.Check(expired.TrueForAll(p => p.End >= p.Log.LogStartOffset), "Retention moves no log start back.", services.Loops.Latch);
@@ -88,25 +88,24 @@ internal sealed class OverdueRecords(LinkServices services, IPartitions partitio
         return (overdue, left.GroupBy(g => g.Partition).Sum(p => p.Max(g => g.Unread)), left.ConvertAll(g => g.Group));
     }
 
-    private async Task<long> FindOldAsync(PartitionStatus log, TopicConfig config, CancellationToken ct)
+    // Returns the log start that retention would choose.
+    private async Task<long> FindExpiredEndAsync(PartitionStatus log, TopicConfig config, CancellationToken ct)
     {
-        long ageMax = RetentionPolicy.AgeMax(config), oldest = services.Clock.GetUtcNow().ToUnixTimeMilliseconds() - ageMax;
-        long first = ageMax < 0 || oldest <= 0 ? log.LogStartOffset : await partitions.FindTimeAsync(log, oldest, ct);
+        // The tail is too young to expire, but its size counts as soon as it is uploaded.
+        TopicConfig limits = RetentionPolicy.BytesMax(config) < 0 ? config
+            : config.With("retention.bytes", FactText.Of(Math.Max(0, config.RetentionBytes - log.TailBytes)));
+        DateTimeOffset now = services.Clock.GetUtcNow();
+        List<SegmentRow> segments = await ListSegmentsAsync(log, config, now, ct);
+        long end = RetentionPolicy.LogStart(segments, limits, now, log.LogStartOffset, log.HighWatermark);
 
-        // A gap has no time, and nothing to lose. An aborted transaction leaves one.
-        if (first > log.LogStartOffset && await partitions.FindTimeAsync(log, NoTimestamp, ct) == first)
-        {
-            return log.LogStartOffset;
-        }
-        return first < 0 ? log.HighWatermark : Math.Clamp(first, log.LogStartOffset, log.HighWatermark);
+        // A gap has nothing to lose. An aborted transaction leaves one.
+        bool hasRecords = end > log.LogStartOffset && await partitions.FindTimeAsync(log, NoTimestamp, ct) is >= 0 and var first && first < end;
+        return hasRecords ? end : log.LogStartOffset;
     }
 
-    private async Task<long> FindExcessAsync(PartitionStatus log, TopicConfig config, CancellationToken ct)
+    // A limit of the size needs all slices, and one of the age only the expired ones.
+    private async Task<List<SegmentRow>> ListSegmentsAsync(PartitionStatus log, TopicConfig config, DateTimeOffset now, CancellationToken ct)
     {
-        if (RetentionPolicy.BytesMax(config) < 0)
-        {
-            return log.LogStartOffset;
-        }
         List<SegmentRow> segments = [];
         IReadOnlyList<SegmentRow> page;
         do
@@ -115,11 +114,7 @@ internal sealed class OverdueRecords(LinkServices services, IPartitions partitio
             page = await partitions.ListSegmentsAsync(log.Partition, from, SegmentPageRows, ct);
             segments.AddRange(page);
         }
-        while (page.Count == SegmentPageRows);
-
-        // The tail counts as soon as it is uploaded.
-        TopicConfig limit = TopicConfig.Default.With("retention.ms", "-1")
-            .With("retention.bytes", FactText.Of(Math.Max(0, config.RetentionBytes - log.TailBytes)));
-        return RetentionPolicy.LogStart(segments, limit, services.Clock.GetUtcNow(), log.LogStartOffset, log.HighWatermark);
+        while (page.Count == SegmentPageRows && (RetentionPolicy.BytesMax(config) >= 0 || RetentionPolicy.IsExpired(page[^1], config, now)));
+        return segments;
     }
 }
