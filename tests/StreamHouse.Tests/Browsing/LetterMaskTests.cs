@@ -14,10 +14,14 @@ public sealed class LetterMaskTests(BrowsingRig rig)
     [InlineData(DeadLetterHeaders.EarlierTopics, "other,")]
     [InlineData("__dlq.errors.topic", "")]
     [InlineData("__dlq.errors.earlier.topics", "other,")]
-    public async Task Letter_gets_the_present_masks_of_its_origin_also_after_a_replay(string header, string before)
+    [InlineData("__connect.errors.topic", "", "__connect.errors.exception.message")]
+    [InlineData("__streams.errors.topic", "", "__streams.errors.stacktrace")]
+    [InlineData("kafka_dlt-original-topic", "", "kafka_dlt-exception-message")]
+    public async Task Letter_gets_the_present_masks_of_its_origin_also_after_a_replay(
+        string header, string before, string error = DeadLetterHeaders.Error)
     {
         (string origin, string letters, string replayed) = (await rig.NewTopicAsync(), await rig.NewTopicAsync(), await rig.NewTopicAsync());
-        RecordHeader[] headers = [RecordHeader.FromText(header, before + origin), RecordHeader.FromText(DeadLetterHeaders.Error, "secret is bad")];
+        RecordHeader[] headers = [RecordHeader.FromText(header, before + origin), RecordHeader.FromText(error, "secret is bad")];
         await rig.AppendAsync(letters, 0, [new(Utf8(Person), "secret", 1000, headers), new(Utf8("""{"email":"open"}"""))]);
 
         await rig.Records.SetMasksAsync(origin, new RecordMasks { Paths = ["$.email"], Key = true });
@@ -30,7 +34,7 @@ public sealed class LetterMaskTests(BrowsingRig rig)
             shown[0].ToJson().ShouldNotContain("secret");
             (await rig.OffsetsAsync(new RecordQuery(topic) { Text = "secret" })).ShouldBeEmpty();
             (await rig.OffsetsAsync(new RecordQuery(topic) { Key = "secret" })).ShouldBeEmpty();
-            (await rig.OffsetsAsync(new RecordQuery(topic) { Header = $"{DeadLetterHeaders.Error}=secret" })).ShouldBeEmpty();
+            (await rig.OffsetsAsync(new RecordQuery(topic) { Header = $"{error}=secret" })).ShouldBeEmpty();
         }
     }
 

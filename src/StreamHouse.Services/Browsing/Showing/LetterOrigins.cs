@@ -26,18 +26,13 @@ internal sealed class LetterOrigins(AccessRules rules)
         }
         foreach (RecordHeaderView header in record.Headers)
         {
-            if (NamesOrigins(header.Key))
+            if (LetterHeaders.NamesOrigins(header.Key))
             {
                 AddMasked(header.Value.Span);
             }
         }
         return _found;
     }
-
-    private static bool NamesOrigins(ReadOnlySpan<byte> header) => header.SequenceEqual("streamhouse.dead-letter.topic"u8)
-        || header.SequenceEqual("streamhouse.dead-letter.earlier-topics"u8)
-        || header.SequenceEqual("__dlq.errors.topic"u8)
-        || header.SequenceEqual("__dlq.errors.earlier.topics"u8);
 
     private void AddMasked(ReadOnlySpan<byte> names)
     {

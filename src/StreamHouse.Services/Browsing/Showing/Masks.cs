@@ -57,7 +57,7 @@ internal sealed class Masks
         }
 
         // The message of an exception can quote any part of the record, and only patterns can find it there.
-        if ((HasPaths || _masksKey || _headers.Length > 0) && name.SequenceEqual("streamhouse.dead-letter.error"u8))
+        if ((HasPaths || _masksKey || _headers.Length > 0) && LetterHeaders.HasException(name))
         {
             return Mask;
         }
