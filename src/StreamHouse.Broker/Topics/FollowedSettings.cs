@@ -1,4 +1,5 @@
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Topics;
@@ -7,6 +8,7 @@ namespace StreamHouse.Broker.Topics;
 internal static class FollowedSettings
 {
     private const string NoLimit = "9223372036854775807";
+    private const string TakesLetters = QueueRules.TakesDeadLettersName;
 
     /// <summary>Returns the changes that give a topic the source's values. It leaves out values that this server does not accept.</summary>
     public static List<TopicConfigChange> Compare(TopicConfig local, IReadOnlyDictionary<string, string>? source)
@@ -14,10 +16,17 @@ internal static class FollowedSettings
         List<TopicConfigChange> changes = [];
         foreach (TopicSetting setting in TopicSettings.All.Where(Follows))
         {
-            if (source is not null && Translate(source, setting.Name) is { } text && TryParse(setting, text) is { } value && value != local[setting.Name])
+            if (source is null || Translate(source, setting.Name) is not { } text || TryParse(setting, text) is not { } value)
             {
-                changes.Add(
-                    new TopicConfigChange(setting.Name, value == setting.Default ? TopicConfigOperation.Reset : TopicConfigOperation.Set, value));
+                continue;
+            }
+
+            // A topic of letters has another default retention, so its mirror never relies on a default.
+            bool isExplicit = setting.Name == "retention.ms" && (local[TakesLetters] == "true" || source.GetValueOrDefault(TakesLetters) == "true");
+            if (value != (isExplicit ? local.Overrides.GetValueOrDefault(setting.Name) : local[setting.Name]))
+            {
+                bool resets = value == setting.Default && !isExplicit;
+                changes.Add(new(setting.Name, resets ? TopicConfigOperation.Reset : TopicConfigOperation.Set, value));
             }
         }
         return changes;

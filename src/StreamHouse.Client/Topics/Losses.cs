@@ -7,6 +7,9 @@ namespace StreamHouse.Client.Topics;
 /// <summary>Tells people how many records a step deletes, before they take it. It counts offsets, so markers and gaps count too.</summary>
 internal static class Losses
 {
+    private const string TakesLetters = "errors.deadletterqueue.group.enable";
+    private const string OrdinaryRetentionMs = "604800000";
+
     // A topic without a leader cannot be counted, but must still be deletable.
     private static readonly TimeSpan CountTimeMax = TimeSpan.FromSeconds(5);
 
@@ -49,7 +52,7 @@ internal static class Losses
         StreamHouseClient client, string topic, TopicChanges changes, DateTimeOffset now, CancellationToken ct)
     {
         if (!changes.SetConfig.Keys.Concat(changes.ResetConfig)
-            .Any(name => name is "retention.ms" or "retention.bytes" or "cleanup.policy" or TopicLimits.PausedName))
+            .Any(name => name is "retention.ms" or "retention.bytes" or "cleanup.policy" or TopicLimits.PausedName or TakesLetters))
         {
             return null;
         }
@@ -63,9 +66,19 @@ internal static class Losses
             return $"This change may delete records of {topic}.";
         }
         TopicLimits before = new(settings.ToDictionary(s => s.Name, s => s.Value));
-        TopicLimits after = new(settings.ToDictionary(
+        Dictionary<string, string> values = settings.ToDictionary(
             s => s.Name, s => changes.SetConfig.TryGetValue(s.Name, out string? value) ? SettingUnits.ToStored(s.Name, value)
-                : changes.ResetConfig.Contains(s.Name) ? s.Default : s.Value));
+                : changes.ResetConfig.Contains(s.Name) ? s.Default : s.Value);
+
+        // Only a topic of letters keeps its records by default.
+        bool setsRetention = changes.SetConfig.ContainsKey("retention.ms")
+            || (settings.Any(s => s is { Name: "retention.ms", IsSet: true }) && !changes.ResetConfig.Contains("retention.ms"));
+        if (!setsRetention && settings.Any(s => s is { Name: TakesLetters, Value: "true" }) && bool.TryParse(values[TakesLetters], out bool takes)
+            && !takes)
+        {
+            values["retention.ms"] = OrdinaryRetentionMs;
+        }
+        TopicLimits after = new(values);
         List<string> parts = [];
         if (after.RetentionMs < before.RetentionMs
             && await TryAsync(limit => CountOlderAsync(client, topic, after, now, limit), ct).OffContext() is not 0 and var old)

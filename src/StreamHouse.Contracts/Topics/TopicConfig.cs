@@ -186,6 +186,10 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.InvalidConfig"/> for an unknown setting.</exception>
     public string this[string name] => Overrides.TryGetValue(name, out string? value) ? value : DefaultOf(name);
 
+    /// <summary>A setting's default in this topic. Dead letters have no retention limit, because each can be the last copy of a record.</summary>
+    public string DefaultOf(string name) =>
+        name == "retention.ms" && this["errors.deadletterqueue.group.enable"] == "true" ? "-1" : TopicSettings.Require(name).Default;
+
     /// <summary>All settings with their effective values, ordered by name.</summary>
     public IEnumerable<KeyValuePair<string, string>> Effective() => TopicSettings.All.Select(s => KeyValuePair.Create(s.Name, this[s.Name]));
 
@@ -239,10 +243,6 @@ public sealed class TopicConfig : IEquatable<TopicConfig>
 
     /// <inheritdoc/>
     public override int GetHashCode() => Overrides.Aggregate(0, HashCode.Combine);
-
-    // A dead letter can be the last copy of its record, so it expires only if somebody sets a retention.
-    private string DefaultOf(string name) =>
-        name == "retention.ms" && this["errors.deadletterqueue.group.enable"] == "true" ? "-1" : TopicSettings.Require(name).Default;
 
     private static string ValueOf(in TopicConfigChange change, TopicSetting setting, string present)
     {

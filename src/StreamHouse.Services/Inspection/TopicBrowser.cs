@@ -27,9 +27,8 @@ internal sealed class TopicBrowser(IBroker broker, TimeProvider clock, FleetInsi
         return
         [
             .. TopicSettings.All.Select(s => new SettingRow(
-                s.Name, topic.Config[s.Name], s.Default, topic.Config.Overrides.ContainsKey(s.Name), !unused.Contains(s.Name),
-                s.Description, s.Accepted,
-                ChoicesOf(s))),
+                s.Name, topic.Config[s.Name], topic.Config.DefaultOf(s.Name), topic.Config.Overrides.ContainsKey(s.Name),
+                !unused.Contains(s.Name), s.Description, s.Accepted, ChoicesOf(s))),
         ];
     }
 

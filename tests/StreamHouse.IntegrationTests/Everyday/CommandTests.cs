@@ -35,6 +35,17 @@ public sealed class CommandTests(EverydayServer server) : EverydayTest(server)
         (await AnswerAsync("", "topic", "delete", topic, "--if-exists", "--yes")).ExitCode.ShouldBe(0);
     }
 
+    [Fact]
+    public async Task Topic_that_stops_taking_letters_says_what_the_ordinary_retention_deletes()
+    {
+        string topic = await TopicAsync(1, "errors.deadletterqueue.group.enable=true");
+        await RunAsync("produce", topic, "-i", "json", """{"value":1,"timestamp":"9d"}""");
+
+        CliRun declined = await AnswerAsync("\n", "topic", "alter", topic, "--reset", "errors.deadletterqueue.group.enable");
+
+        declined.Error.ShouldMatch("(?s)A retention of 7 d deletes.*Nothing was changed");
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

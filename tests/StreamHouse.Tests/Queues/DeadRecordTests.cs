@@ -1,4 +1,5 @@
 using StreamHouse.Broker;
+using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Tests.Engine;
@@ -121,6 +122,17 @@ public sealed class DeadRecordTests
         TopicConfig letters = TopicConfig.Default.With(QueueRules.TakesDeadLettersName, "true");
 
         (letters.RetentionMs, letters["retention.ms"], letters.With("retention.ms", "5").RetentionMs).ShouldBe((-1, "-1", 5));
+    }
+
+    [Theory]
+    [InlineData("true", "604800000")]
+    [InlineData("false", "-1")]
+    public void Mirror_of_letters_gets_the_retention_of_its_source_in_one_step(string takesLetters, string retention)
+    {
+        TopicConfig local = TopicConfig.Default.With(QueueRules.TakesDeadLettersName, "true");
+        Dictionary<string, string> source = new() { [QueueRules.TakesDeadLettersName] = takesLetters, ["retention.ms"] = retention };
+
+        local.Apply(FollowedSettings.Compare(local, source))["retention.ms"].ShouldBe(retention);
     }
 
     private static Task<long> RedriveAsync(QueueRig q) => q.Queues.RedriveAsync("g", new(q.Topic.Id, 0), 0, long.MaxValue, Ct);
