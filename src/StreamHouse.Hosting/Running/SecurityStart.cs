@@ -23,7 +23,7 @@ internal sealed class SecurityStart(AccessControl access, ServerSettings setting
     private const string PasswordCharacters = "abcdefghijkmnopqrstuvwxyzABCDEFGHJKLMNPQRSTUVWXYZ23456789";
 
     // A reset waits for the end of the start, so that a refused start changes no password.
-    private bool CreatesKnownAdmin => access.Options is { CreateAdmin: true, ResetAdmin: false, AdminPassword.Length: > 0 };
+    private bool CreatesKnownAdmin => access.Options is { CreatesAdmin: true, ResetAdmin: false, AdminPassword.Length: > 0 };
 
     /// <summary>Chooses the audit file. A server in memory has none, because the standard output belongs to the runner of its tests.</summary>
     public static string? AuditPathOf(AuditOptions options, DataFolder? folder, bool isInFleet) =>
@@ -40,7 +40,7 @@ internal sealed class SecurityStart(AccessControl access, ServerSettings setting
             throw new StartupException(
                 ExitCode.InvalidConfiguration,
                 $"Other machines could reach {string.Join(", ", open)}, and do everything there without a login. "
-                + "To require logins, start with --create-admin or set Security:Logins=true (docs/operate/security.md). "
+                + "To require logins, set Security:AdminPassword, or start with --create-admin (docs/operate/security.md). "
                 + "To let everybody in, set Security:AllowAnonymous=true.");
         }
     }
@@ -109,10 +109,6 @@ internal sealed class SecurityStart(AccessControl access, ServerSettings setting
         if (access.HasLogins && !access.HasSuperUser)
         {
             log.NoSuperUser();
-        }
-        if (access.Options is { AdminPassword.Length: > 0, Logins: null } && !access.HasLogins)
-        {
-            log.PasswordIsUnused();
         }
     }
 

@@ -28,9 +28,6 @@ internal static partial class Log
     [LoggerMessage(8, LogLevel.Information, "The user admin exists already and keeps its password. If that is lost, start once with --reset-admin")]
     public static partial void AdminExists(this ILogger logger);
 
-    [LoggerMessage(9, LogLevel.Warning, "Security:AdminPassword has no effect, and clients need no login. Set Security:CreateAdmin=true too")]
-    public static partial void PasswordIsUnused(this ILogger logger);
-
     [LoggerMessage(10, LogLevel.Warning, "The ACLs of the link {Link} are not copied, and stay as they are. {Problem}")]
     public static partial void AclsNotCopied(this ILogger logger, string link, string problem);
 

@@ -22,7 +22,7 @@ internal sealed record SecurityOptions : IValidatableObject
     /// <summary>Like <see cref="CreateAdmin"/>, but also replaces the password of an existing <c>admin</c>.</summary>
     public bool ResetAdmin { get; init; }
 
-    /// <summary>The password that a new <c>admin</c> gets. If empty, the server makes one up.</summary>
+    /// <summary>The password that a new <c>admin</c> gets. It implies <see cref="CreateAdmin"/>, unless <see cref="Logins"/> is false.</summary>
     public string AdminPassword { get; init; } = "";
 
     /// <summary>Users whom ACLs do not bind, separated by semicolons. <c>User:</c> before a name is optional.</summary>
@@ -58,9 +58,11 @@ internal sealed record SecurityOptions : IValidatableObject
     /// <summary>Lets clients without a certificate connect to a listener that has an authority. They must log in in another way.</summary>
     public bool CertificatesOptional { get; init; }
 
+    internal bool CreatesAdmin => CreateAdmin || (AdminPassword.Length > 0 && Logins != false);
+
     /// <summary>Whether a setting only makes sense with logins.</summary>
     internal bool NeedsLogins =>
-        CreateAdmin || ResetAdmin || CertificatesOptional || TokenKeys.Length > 0 || CertificateRules.Length > 0 || SuperUsers.Length > 0;
+        CreatesAdmin || ResetAdmin || CertificatesOptional || TokenKeys.Length > 0 || CertificateRules.Length > 0 || SuperUsers.Length > 0;
 
     internal string[] MechanismNames => Mechanisms.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 

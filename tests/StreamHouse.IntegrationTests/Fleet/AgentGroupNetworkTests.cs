@@ -84,6 +84,10 @@ public sealed class AgentGroupNetworkTests(S3Server s3) : IClassFixture<S3Server
     {
         string name = (string)example["Cluster"]!["AgentGroup"]!;
         string file = Path.Combine(_folder, $"{name}.json");
+
+        // The clients of this test have no login, and its networks have no other machines.
+        example["Security"]!.ToJsonString().ShouldBe("""{"CreateAdmin":true}""");
+        example["Security"] = new JsonObject { ["AllowAnonymous"] = true };
         await File.WriteAllTextAsync(file, example.ToJsonString());
         IsolatedNetwork network = await IsolatedNetwork.CreateAsync(
             (string)example["Bind"]!, (string)other["Bind"]!, [new NpgsqlConnectionStringBuilder(database).Port, new Uri(s3.Endpoint).Port]);

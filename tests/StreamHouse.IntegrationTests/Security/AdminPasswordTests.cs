@@ -8,14 +8,17 @@ namespace StreamHouse.IntegrationTests.Security;
 public sealed class AdminPasswordTests
 {
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Password_that_protects_nothing_causes_a_warning(bool createsAdmin)
+    [InlineData("Security:CreateAdmin=false", HttpStatusCode.Unauthorized)]
+    [InlineData("Security:CreateAdmin=true", HttpStatusCode.Unauthorized)]
+    [InlineData("Security:Logins=false", HttpStatusCode.OK)]
+    public async Task Password_turns_logins_on_unless_they_are_turned_off(string setting, HttpStatusCode ofStranger)
     {
-        await using EmbeddedServer server =
-            await TestSite.Quiet.With("Security:AdminPassword=admin-secret", $"Security:CreateAdmin={createsAdmin}").StartEmbeddedAsync();
+        await using EmbeddedServer server = await TestSite.Quiet.With("Security:AdminPassword=admin-secret", setting).StartEmbeddedAsync();
+        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = server.Http };
 
-        server.Log.Contains("Security:AdminPassword has no effect").ShouldBe(!createsAdmin, server.Log);
+        (await http.GetAsync("/v1/topics")).StatusCode.ShouldBe(ofStranger);
+        http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String("admin:admin-secret"u8));
+        (await http.GetAsync("/v1/topics")).StatusCode.ShouldBe(HttpStatusCode.OK);
     }
 
     [Fact]
