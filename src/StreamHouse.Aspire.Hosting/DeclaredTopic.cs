@@ -63,12 +63,16 @@ internal sealed partial class DeclaredTopic(NewTopic definition) : IHealthCheck
     // The data folder has kept the topic from an earlier run, and the AppHost may have changed since.
     private async Task UpdateAsync(Admin admin, ILogger log, CancellationToken ct)
     {
-        int partitions = (await admin.GetTopicAsync(Name, ct).ConfigureAwait(false)).Topic.Partitions;
-        if (definition.Partitions < partitions)
+        TopicDetails present = await admin.GetTopicAsync(Name, ct).ConfigureAwait(false);
+        int partitions = present.Topic.Partitions;
+
+        // More partitions would break the order of the stored keys.
+        bool isEmpty = present.Partitions.All(static p => p.HighWatermark == p.LogStartOffset);
+        int? grown = definition.Partitions > partitions && isEmpty ? definition.Partitions : null;
+        if (grown is null && definition.Partitions is { } wanted && wanted != partitions)
         {
             LogKeepsPartitions(log, Name, partitions, definition.Partitions);
         }
-        int? grown = definition.Partitions > partitions ? definition.Partitions : null;
         if (grown is not null || definition.Config.Count > 0)
         {
             await admin.AlterTopicAsync(Name, new TopicChanges { Partitions = grown, SetConfig = definition.Config }, ct).ConfigureAwait(false);

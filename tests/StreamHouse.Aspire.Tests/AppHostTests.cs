@@ -71,17 +71,23 @@ public sealed class AppHostTests : IDisposable
     public async Task Data_folder_outlives_a_run_and_its_topics_follow_the_next()
     {
         await RunAsync(
-            static kept => kept.WithTopic("grown", 1).WithTopic("shrunk", 3).WithTopic("forgotten", 1),
-            app => app.ResourceNotifications.WaitForResourceHealthyAsync("kept", Ct));
+            static kept => kept.WithTopic("grown", 1).WithTopic("shrunk", 3).WithTopic("forgotten", 1).WithTopic("used", 1),
+            async app =>
+            {
+                await app.ResourceNotifications.WaitForResourceHealthyAsync("kept", Ct);
+                await using StreamHouseClient client = new(app.GetEndpoint("kept", "grpc").ToString());
+                await using Producer producer = client.CreateProducer();
+                await producer.SendAsync("used", "key", "value", ct: Ct);
+            });
 
         await RunAsync(
-            static kept => kept.WithTopic("no spaces").WithTopic("shrunk", 2)
+            static kept => kept.WithTopic("no spaces").WithTopic("shrunk", 2).WithTopic("used", 2)
                 .WithTopic("grown", 4, new Dictionary<string, string> { ["cleanup.policy"] = "compact" }),
             async app =>
             {
                 Exception refusal = await Should.ThrowAsync<Exception>(() => app.ResourceNotifications.WaitForResourceHealthyAsync("kept", Ct));
                 refusal.Message.ShouldContain("The topic 'no spaces' of 'kept' cannot be created");
-                (await TopicsAsync(app, "kept")).ShouldBe(["forgotten 1 ", "grown 4 compact", "shrunk 3 "]);
+                (await TopicsAsync(app, "kept")).ShouldBe(["forgotten 1 ", "grown 4 compact", "shrunk 3 ", "used 1 "]);
             });
 
         async Task RunAsync(Action<IResourceBuilder<StreamHouseResource>> declare, Func<DistributedApplication, Task> check)

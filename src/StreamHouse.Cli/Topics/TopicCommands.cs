@@ -189,6 +189,7 @@ internal static class TopicCommands
             };
             await confirmation.AskAsync(
                 parse, await Losses.OfChangeAsync(client, parse.GetValue(name)!, changes, terminal.Clock.GetUtcNow(), ct), ct);
+            await confirmation.AskAsync(parse, await Losses.OfPartitionsAsync(client.Admin, parse.GetValue(name)!, changes.Partitions, ct), ct);
             if (parse.GetValue(factor) is > 0 and int asked
                 && (await client.Admin.GetTopicAsync(parse.GetValue(name)!, ct)).Topic.ReplicationFactor is not null)
             {

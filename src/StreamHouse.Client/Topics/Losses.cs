@@ -47,6 +47,13 @@ internal static class Losses
     public static string Describe(long? records) => records is null
         ? "an unknown number of records" : string.Create(CultureInfo.InvariantCulture, $"{records:N0} record{(records == 1 ? "" : "s")}");
 
+    /// <summary>Says what a new number of partitions does to the order of a topic's records. Returns null if it has none, or does not grow.</summary>
+    public static async Task<string?> OfPartitionsAsync(Admin admin, string topic, int? partitions, CancellationToken ct) =>
+        partitions is not null && partitions > (await admin.GetTopicAsync(topic, ct).OffContext()).Topic.Partitions
+        && await CountAsync(admin, topic, ct).OffContext() is not 0 and var records
+            ? $"More partitions move the keys of {topic}, which has {Describe(records)}. A key's new records can then be read before its old ones."
+            : null;
+
     /// <summary>Says in a sentence what a change of settings deletes. Returns null if it deletes nothing.</summary>
     public static async Task<string?> OfChangeAsync(
         StreamHouseClient client, string topic, TopicChanges changes, DateTimeOffset now, CancellationToken ct)

@@ -19,6 +19,7 @@ public sealed class CommandTests(EverydayServer server) : EverydayTest(server)
     [InlineData("alter --reset retention.ms", "A retention of 7 d deletes 1 record")]
     [InlineData("alter -c retention.bytes=1B", "deletes about 3 records")]
     [InlineData("alter -c cleanup.policy=compact", "among 3 records")]
+    [InlineData("alter --partitions 2", "which has 3 records")]
     public async Task Deletion_says_how_many_and_asks_on_a_terminal(string command, string loss)
     {
         string topic = await TopicAsync(1, "retention.ms=30d");
