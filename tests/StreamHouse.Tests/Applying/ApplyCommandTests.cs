@@ -186,6 +186,30 @@ public sealed class ApplyCommandTests : ApplyRig
     }
 
     [Fact]
+    public async Task Export_leaves_out_only_the_settings_that_the_caller_may_not_read()
+    {
+        await using EmbeddedServer server = await TestSite.Quiet.With(Logins).StartEmbeddedAsync();
+        Use(server.Endpoints.Grpc, "admin");
+        await RunAsync("user add ci", Password);
+        await ApplyAsync("""
+            topics: [{name: open, settings: {retention.ms: 3d}}, {name: closed, settings: {retention.ms: 4d}}]
+            queues: [{topic: open, group: jobs, settings: {streamhouse.retry.backoff.ms: 7s}}]
+            rights:
+            - {user: ci, allow: read, topic: '*'}
+            - {user: ci, allow: read, group: '*'}
+            - {user: ci, allow: describe-configs, topic: open}
+            """);
+        Use(server.Endpoints.Grpc, "ci");
+
+        CommandRun export = await RunAsync("export -o json");
+
+        export.Json["topics"]!.AsArray().Where(topic => $"{topic!["name"]}" is "open" or "closed")
+            .Select(topic => $"{topic!["name"]} {topic["settings"]?["retention.ms"]}").ShouldBe(["closed ", "open 3 d"]);
+        export.Json["queues"]!.AsArray().ShouldHaveSingleItem()!["settings"].ShouldBeNull();
+        export.Error.ShouldMatch("(?s)settings of the topic 'closed' are left out.*settings of the queue 'open/jobs' are left out");
+    }
+
+    [Fact]
     public async Task Mirrors_are_created_limited_and_pruned()
     {
         const string Pattern = "mirrors:\n- {pattern: 'ord.*', link: EAST, groups: ''}\n", Copy = "- {topic: copy, source: orders, link: east";

@@ -6,6 +6,7 @@ using StreamHouse.Hosting.Applying.Remembering;
 using StreamHouse.Registry.Access;
 using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security;
+using StreamHouse.Services.Security.Rights;
 
 namespace StreamHouse.Hosting.Applying.Plans;
 
@@ -98,6 +99,17 @@ internal sealed class Plan(IBroker broker, RegistryParts registry, Caller caller
             return false;
         }
         return true;
+    }
+
+    /// <summary>Whether the caller may read a part of an export. If not, a warning names that part.</summary>
+    public bool MayExport(Right right, string name, string what)
+    {
+        bool mayRead = caller.May(right, name);
+        if (!mayRead)
+        {
+            Warn(default, $"The {what} are left out, because you may not read them.");
+        }
+        return mayRead;
     }
 
     public void Warn(Place place, string message) => Warnings.Add(new Problem(place, BrokerErrorCode.None, message));

@@ -99,9 +99,9 @@ internal sealed class QueueSection() : ListSection<WantedQueue>("queues", "topic
 
     private static JsonObject Export(Plan plan, QueueStatus queue)
     {
-        plan.Caller.Demand(RightTo.DescribeGroupSettings, queue.Group);
+        bool hasSettings = plan.MayExport(RightTo.DescribeGroupSettings, queue.Group, $"settings of the queue '{queue.Topic.Name}/{queue.Group}'");
         JsonObject settings = Shown.Settings(SettingsOf(plan, queue.Group).Where(setting => GroupSetting.OfQueues.ContainsKey(setting.Key)));
-        return Shown.Entry(("topic", queue.Topic.Name), ("group", queue.Group), ("settings", settings));
+        return Shown.Entry(("topic", queue.Topic.Name), ("group", queue.Group), ("settings", hasSettings ? settings : null));
     }
 
     private static async Task CompareAsync(Plan plan, Place place, WantedQueue wanted)

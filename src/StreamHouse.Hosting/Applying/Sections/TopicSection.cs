@@ -156,13 +156,13 @@ internal sealed class TopicSection() : ListSection<WantedTopic>("topics", "name"
 
     private static JsonObject Export(Plan plan, TopicDescription topic)
     {
-        plan.Caller.Demand(RightTo.DescribeTopicSettings, topic.Name);
+        bool hasSettings = plan.MayExport(RightTo.DescribeTopicSettings, topic.Name, $"settings of the topic '{topic.Name}'");
         return Shown.Entry(
             ("name", topic.Name),
             ("partitions", topic.Partitions),
             ("durability", ExportDurability(plan, topic.Durability)),
             ("replicationFactor", plan.Broker.FactorOf(topic)),
-            ("settings", Shown.Settings(topic.Config.Overrides.RemoveRange(OfServer))));
+            ("settings", hasSettings ? Shown.Settings(topic.Config.Overrides.RemoveRange(OfServer)) : null));
     }
 
     // If the server chooses the durability, the factor holds only where that one has replicas.
