@@ -10,6 +10,7 @@ await using StreamHouseClient client = new(new StreamHouseClientOptions
 {
     Addresses = [.. args[0].Split(',').Select(host => $"http://{host}:50051")],
     Login = new() { User = "admin", Password = Environment.GetEnvironmentVariable("PASSWORD") ?? "" },
+    AllowClearTextLogin = true,
 });
 
 // The first error of any task ends the process.

@@ -39,9 +39,14 @@ internal static partial class ConnectionStrings
         options.Login.User = Take(pairs, "User") ?? options.Login.User;
         options.Login.Password = Take(pairs, "Password") ?? options.Login.Password;
         options.Login.Token = Take(pairs, "Token") ?? options.Login.Token;
+        if (Take(pairs, "AllowClearTextLogin") is { } flag)
+        {
+            options.AllowClearTextLogin =
+                bool.TryParse(flag, out bool isAllowed) ? isAllowed : throw Invalid(name, "needs true or false for AllowClearTextLogin");
+        }
         if (pairs.Count > 0)
         {
-            throw Invalid(name, "has another key than Endpoint, User, Password and Token");
+            throw Invalid(name, "has another key than Endpoint, User, Password, Token and AllowClearTextLogin");
         }
     }
 

@@ -34,6 +34,10 @@ public sealed class LoginOptions
 
     internal bool IsEmpty => User.Length == 0 && !HasPassword && !HasToken;
 
+    internal static string DescribeExposure(Uri server) =>
+        $"The password or token would go to {server.Authority} in clear text. Use TLS, or accept that with AllowClearTextLogin "
+        + "(in streamctl, --allow-clear-text-login).";
+
     internal LoginOptions Copy() => (LoginOptions)MemberwiseClone();
 
     internal void Validate()

@@ -163,10 +163,6 @@ public sealed class StreamHouseClient : IAsyncDisposable, IDisposable
     private static RoutedTransport Connect(StreamHouseClientOptions options, ILogger log)
     {
         StreamHouseClientOptions copy = options with { Addresses = options.Urls, Login = options.Login.Copy() };
-        if (!copy.Login.IsEmpty && copy.AddressesInUse.FirstOrDefault(a => new Uri(a) is { Scheme: "http", IsLoopback: false }) is { } exposed)
-        {
-            Log.LoginInClearText(log, exposed);
-        }
         TlsConnector? tls = OpenTlsFiles(copy, log);
 
         // A server may name another one that has no TLS. A login that was meant for TLS must not go there in clear text.

@@ -82,8 +82,11 @@ public sealed record StreamHouseClientOptions
     /// </summary>
     public Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>>? ConnectCallback { get; set; }
 
-    /// <summary>The user and password, or the token. The client sends them with each request, so use TLS beyond one machine.</summary>
+    /// <summary>The user and password, or the token. The client sends them with each request, so another machine needs TLS.</summary>
     public LoginOptions Login { get; set; } = new();
+
+    /// <summary>Lets the client send its password or token to another machine without TLS. Anyone on the way can then use it.</summary>
+    public bool AllowClearTextLogin { get; set; }
 
     /// <summary>What the client calls itself, for quotas and the audit log.</summary>
     public string ClientId { get; set; } = "";
@@ -122,6 +125,9 @@ public sealed record StreamHouseClientOptions
     public static StreamHouseClientOptions FromEnvironment(string? context = null) =>
         ClientContext.Resolve(new ClientContext(), context, Environment.GetEnvironmentVariable).ToOptions();
 
+    /// <summary>Whether the login would reach a server in clear text, although that is not allowed.</summary>
+    internal bool ExposesLoginTo(Uri server) => !Login.IsEmpty && !AllowClearTextLogin && server is { Scheme: "http", IsLoopback: false };
+
     internal void Validate()
     {
         if (_sectionProblems is not null)
@@ -146,6 +152,10 @@ public sealed record StreamHouseClientOptions
             if (uri.Scheme == "http" && !TlsFiles.IsEmpty)
             {
                 throw new ArgumentException($"TLS files are set, but '{address}' does not use TLS. Use https://.", nameof(Addresses));
+            }
+            if (ExposesLoginTo(uri))
+            {
+                throw new ArgumentException(LoginOptions.DescribeExposure(uri), nameof(Addresses));
             }
         }
         ArgumentNullException.ThrowIfNull(Zone);

@@ -57,6 +57,9 @@ internal static class TestSettings
         if (test.Settings.TryGetValue("Security:AdminPassword", out string? password))
         {
             client.Login = new LoginOptions { User = "admin", Password = password };
+
+            // The server runs in this process, whatever address it has bound.
+            client.AllowClearTextLogin = true;
         }
         test.ConfigureClient?.Invoke(client);
         return client;

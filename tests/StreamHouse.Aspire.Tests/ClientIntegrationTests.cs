@@ -55,6 +55,7 @@ public sealed class ClientIntegrationTests
     [InlineData("http://a:99999", "has an address that is not")]
     [InlineData("http://ann:secret@a:1", "has an address that is not")]
     [InlineData("Password=secret", "has no Endpoint")]
+    [InlineData("Endpoint=http://a:1;AllowClearTextLogin=secret", "needs true or false")]
     [InlineData("Endpoint=http://a:1;Pasword=secret", "has another key")]
     [InlineData("Endpoint=http://a:1;Password=a;secret", "is not a list of key=value")]
     public async Task Wrong_connection_string_stops_the_start_and_is_not_quoted(string? text, string problem)

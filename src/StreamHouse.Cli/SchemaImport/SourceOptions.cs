@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using System.Net.Http.Headers;
 using System.Text;
 using StreamHouse.Cli.Shell;
+using StreamHouse.Client.Contexts;
 using StreamHouse.PlainText;
 using StreamHouse.Rpc.Tls;
 
@@ -44,9 +45,11 @@ internal sealed class SourceOptions(Terminal terminal)
         try
         {
             AuthenticationHeaderValue? login = LoginOf(parse);
-            if (login is not null && url is { Scheme: "http", IsLoopback: false })
+            bool isAllowed = ConnectionArguments.Given(parse).AllowClearTextLogin
+                || ClientContext.FromEnvironment(terminal.Environment).AllowClearTextLogin;
+            if (login is not null && !isAllowed && url is { Scheme: "http", IsLoopback: false })
             {
-                terminal.Error.WriteLine($"streamctl: warning: the login goes to {url.Authority} in clear text. Use https://.");
+                throw ConnectionArguments.RefuseClearText(url);
             }
             return new RestConnection(url, login, TlsOf(parse).Read(), timeout, terminal.Clock);
         }

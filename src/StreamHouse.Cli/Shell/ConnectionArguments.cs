@@ -17,6 +17,7 @@ internal static class ConnectionArguments
     private const string Authority = "--tls-ca";
     private const string Certificate = "--tls-cert";
     private const string Key = "--tls-key";
+    private const string ClearText = "--allow-clear-text-login";
 
     private static readonly (string Name, string Value, string Description)[] All =
     [
@@ -32,8 +33,15 @@ internal static class ConnectionArguments
     ];
 
     /// <summary>Adds the options.</summary>
-    public static void AddTo(RootCommand root) =>
+    public static void AddTo(RootCommand root)
+    {
         Array.ForEach(All, o => root.Add(new Option<string>(o.Name) { Description = o.Description, HelpName = o.Value, Recursive = true }));
+        root.Add(new Option<bool>(ClearText)
+        {
+            Description = "Send a password or a token to another machine without TLS. Default: STREAMCTL_ALLOW_CLEAR_TEXT_LOGIN",
+            Recursive = true,
+        });
+    }
 
     /// <summary>Whether this is one of the options, or the address.</summary>
     public static bool Contains(Option option) => option.Name == GlobalOptions.AddressName || Array.Exists(All, o => o.Name == option.Name);
@@ -51,6 +59,7 @@ internal static class ConnectionArguments
             TlsAuthorityPath = Text(Authority),
             TlsCertificatePath = Text(Certificate),
             TlsKeyPath = Text(Key),
+            AllowClearTextLogin = parse.GetResult(ClearText) is OptionResult { Implicit: false } && parse.GetValue<bool>(ClearText),
         };
 
         string Text(string option) => parse.GetResult(option) is OptionResult { Implicit: false } ? parse.GetValue<string>(option) ?? "" : "";
@@ -121,6 +130,10 @@ internal static class ConnectionArguments
                 ExitCode.Usage, $"TLS files are set, but {context.Address} does not use TLS.",
                 $"Pass --addr https{context.Address["http".Length..]}.");
         }
+        if (Uri.TryCreate(context.Address, UriKind.Absolute, out Uri? server) && options.ExposesLoginTo(server))
+        {
+            throw RefuseClearText(server);
+        }
         try
         {
             options.TlsFiles.Read();
@@ -136,6 +149,11 @@ internal static class ConnectionArguments
             throw new CommandException(ExitCode.Usage, e.Message, $"Check {User}, {PasswordFile}, {TokenFile} and their variables.");
         }
     }
+
+    /// <summary>The refusal of a login that would travel in clear text.</summary>
+    public static CommandException RefuseClearText(Uri server) => new(
+        ExitCode.Usage, $"The password or token would go to {server.Authority} in clear text, where anyone on the network can read it.",
+        $"Use https://, or accept that with {ClearText}.");
 
     // An address must have one form, because it is compared with that of a context.
     private static string? Variable(Terminal terminal, string name) =>

@@ -15,6 +15,8 @@ internal sealed class ClientContext
 
     public string TlsKeyPath { get; set; } = "";
 
+    public bool AllowClearTextLogin { get; set; }
+
     public static ClientContext FromEnvironment(Func<string, string?> variables) => new()
     {
         Address = variables("STREAMHOUSE_ADDR") ?? "",
@@ -29,6 +31,7 @@ internal sealed class ClientContext
         TlsAuthorityPath = variables("STREAMCTL_TLS_CA") ?? "",
         TlsCertificatePath = variables("STREAMCTL_TLS_CERT") ?? "",
         TlsKeyPath = variables("STREAMCTL_TLS_KEY") ?? "",
+        AllowClearTextLogin = variables("STREAMCTL_ALLOW_CLEAR_TEXT_LOGIN")?.ToUpperInvariant() is "TRUE" or "1",
     };
 
     /// <summary>Combines what the caller gives with the environment and a stored context.</summary>
@@ -58,6 +61,7 @@ internal sealed class ClientContext
             TlsAuthorityPath = First(s => s.TlsAuthorityPath),
             TlsCertificatePath = First(s => s.TlsCertificatePath),
             TlsKeyPath = First(s => s.TlsKeyPath),
+            AllowClearTextLogin = Array.Exists(sources, s => s.AllowClearTextLogin),
         };
 
         string First(Func<ClientContext, string> read) => sources.Select(read).FirstOrDefault(text => text.Length > 0) ?? "";
@@ -70,6 +74,7 @@ internal sealed class ClientContext
         TlsAuthorityPath = TlsAuthorityPath,
         TlsCertificatePath = TlsCertificatePath,
         TlsKeyPath = TlsKeyPath,
+        AllowClearTextLogin = AllowClearTextLogin,
     };
 
     // The user may come from one source and the password from another, unless that password belongs to another user.

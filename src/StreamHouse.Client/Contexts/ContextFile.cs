@@ -82,6 +82,7 @@ internal sealed class ContextFile
         ("tlsCa", c.TlsAuthorityPath, text => c.TlsAuthorityPath = text),
         ("tlsCert", c.TlsCertificatePath, text => c.TlsCertificatePath = text),
         ("tlsKey", c.TlsKeyPath, text => c.TlsKeyPath = text),
+        ("clearTextLogin", c.AllowClearTextLogin ? "allow" : "", text => c.AllowClearTextLogin = text == "allow"),
     ];
 
     private void Read(JsonObject root)

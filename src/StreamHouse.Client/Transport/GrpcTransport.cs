@@ -150,7 +150,7 @@ internal sealed class GrpcTransport : IClientTransport
             handler.SslOptions = options.Tls;
         }
         HttpMessageHandler calls = new GatheringHandler(ProducerService.ProduceStream, handler);
-        HttpClient http = new(options.Login.IsEmpty ? calls : new LoginHandler(options.Login, clock, calls)) { Timeout = Timeout.InfiniteTimeSpan };
+        HttpClient http = new(options.Login.IsEmpty ? calls : new LoginHandler(options, clock, calls)) { Timeout = Timeout.InfiniteTimeSpan };
         if (options.ClientId is { Length: > 0 })
         {
             http.DefaultRequestHeaders.Add(ClientIdHeader.Name, Uri.EscapeDataString(options.ClientId));

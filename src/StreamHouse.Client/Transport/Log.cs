@@ -24,7 +24,4 @@ internal static partial class Log
 
     [LoggerMessage(5, LogLevel.Warning, "The renewed TLS files cannot be used, so the old ones stay in use. {Reason}")]
     public static partial void TlsFilesUnusable(ILogger logger, string reason);
-
-    [LoggerMessage(6, LogLevel.Warning, "The password or token goes to {Address} in clear text. Anyone on the network can read it. Use https://")]
-    public static partial void LoginInClearText(ILogger logger, string address);
 }

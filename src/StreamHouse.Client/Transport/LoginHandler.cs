@@ -1,12 +1,14 @@
 using System.Net.Http.Headers;
 using System.Text;
+using Grpc.Core;
 using StreamHouse.Client.Async;
 using StreamHouse.PlainText;
 
 namespace StreamHouse.Client.Transport;
 
 /// <summary>Adds the client's password or token to each request.</summary>
-internal sealed class LoginHandler(LoginOptions login, TimeProvider clock, HttpMessageHandler connections) : DelegatingHandler(connections)
+internal sealed class LoginHandler(StreamHouseClientOptions options, TimeProvider clock, HttpMessageHandler connections)
+    : DelegatingHandler(connections)
 {
     private static readonly TimeSpan FileAgeMax = TimeSpan.FromSeconds(2);
 
@@ -14,10 +16,16 @@ internal sealed class LoginHandler(LoginOptions login, TimeProvider clock, HttpM
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
+        // The client's own addresses are checked already, but a server can name another machine.
+        if (options.ExposesLoginTo(request.RequestUri!))
+        {
+            throw new RpcException(new Status(StatusCode.InvalidArgument, LoginOptions.DescribeExposure(request.RequestUri!)));
+        }
+        LoginOptions login = options.Login;
         string secret;
         try
         {
-            secret = login.TokenProvider is { } provide ? await provide(cancellationToken).OffContext() : Read();
+            secret = login.TokenProvider is { } provide ? await provide(cancellationToken).OffContext() : Read(login);
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
@@ -33,7 +41,7 @@ internal sealed class LoginHandler(LoginOptions login, TimeProvider clock, HttpM
     }
 
     // At most one password or token is set.
-    private string Read()
+    private string Read(LoginOptions login)
     {
         if (login.PasswordPath + login.TokenPath is not { Length: > 0 } path)
         {

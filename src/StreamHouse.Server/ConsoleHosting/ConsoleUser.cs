@@ -24,6 +24,9 @@ internal sealed class ConsoleUser(Caller caller, ConsoleConnections connections)
         ConnectionsPerAddress = 1,
         ClientId = ConsoleHost.ClientId,
         Login = new LoginOptions { Token = caller.Access.Passes.Issue(caller.Login, caller.Origin.Address) },
+
+        // The pass goes only to this cluster's servers, and has TLS wherever they have.
+        AllowClearTextLogin = true,
     });
 
     // Both sets of enums have Kafka's numbers.
