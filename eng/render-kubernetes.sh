@@ -34,5 +34,6 @@ cluster=mode=cluster,secret=streamhouse-node
 render cluster/kubernetes/settings.yaml settings.yaml $cluster
 render cluster/kubernetes/services.yaml node-services.yaml $cluster
 render cluster/kubernetes/nodes.yaml nodes.yaml $cluster
+render cluster/kubernetes/network-policy.yaml network-policy.yaml $cluster
 
-render backup/cronjob.yaml backup.yaml backup.enabled=true,image.registry=registry.example.org
+render backup/cronjob.yaml backup.yaml mode=single,backup.enabled=true,image.registry=registry.example.org

@@ -1,4 +1,12 @@
 # eng/render-kubernetes.sh renders this file from deploy/helm/streamhouse.
+# A cloud can give this account access to the backups. The servers have another one, so that they cannot delete them.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: streamhouse-backup
+  namespace: "streamhouse"
+automountServiceAccountToken: false
+---
 # A regular backup and its drill. docs/operate/recovery.md has the steps to install it.
 apiVersion: batch/v1
 kind: CronJob
@@ -16,6 +24,7 @@ spec:
       template:
         spec:
           restartPolicy: Never
+          serviceAccountName: streamhouse-backup
           automountServiceAccountToken: false
           # Kubernetes would add variables such as STREAMHOUSE_PORT, which look like settings.
           enableServiceLinks: false
@@ -30,6 +39,7 @@ spec:
               command: [streamctl, backup, create, --to, $(BACKUP_TO)]
               env:
                 - { name: STREAMHOUSE_ADDR, value: "http://streamhouse:50051" }
+                - { name: STREAMCTL_ALLOW_CLEAR_TEXT_LOGIN, value: "true" }
               image: registry.example.org/streamhouse:0.7.0
               envFrom: [{ secretRef: { name: "streamhouse-backup" } }]
               resources:

@@ -68,6 +68,9 @@ spec:
           env:
             - name: NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            # The pod does not start without this key, so it never runs with another mode or folder than the release's first.
+            - name: RELEASE_MODE
+              valueFrom: { configMapKeyRef: { name: streamhouse-mode, key: fleet } }
             - name: AGENT_ID
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: STREAMHOUSE_CLUSTER__ZONE
@@ -80,6 +83,8 @@ spec:
             # Kafka clients cache the advertised addresses. An upgrade changes every pod's address, but not the Service's.
             - name: STREAMHOUSE_KAFKA__ADVERTISED_LISTENERS
               value: internal://streamhouse.$(NAMESPACE).svc:9092
+            # For streamctl in this pod. The servers have no TLS.
+            - { name: STREAMCTL_ALLOW_CLEAR_TEXT_LOGIN, value: "true" }
           ports:
             - { name: kafka, containerPort: 9092 }
             - { name: grpc, containerPort: 50051 }

@@ -95,6 +95,9 @@ spec:
           env:
             - name: NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            # The pod does not start without this key, so it never runs with another mode or folder than the release's first.
+            - name: RELEASE_MODE
+              valueFrom: { configMapKeyRef: { name: streamhouse-mode, key: fleet } }
             - name: AGENT_ID
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: STREAMHOUSE_CLUSTER__ZONE
@@ -107,6 +110,8 @@ spec:
             - { name: STREAMHOUSE_CACHE__FOLDER, value: /cache }
             # Nine tenths of the volume.
             - { name: STREAMHOUSE_CACHE__BYTES_MAX, value: "96636764160" }
+            # For streamctl in this pod. The servers have no TLS.
+            - { name: STREAMCTL_ALLOW_CLEAR_TEXT_LOGIN, value: "true" }
           ports:
             - { name: kafka, containerPort: 9092 }
             - { name: grpc, containerPort: 50051 }

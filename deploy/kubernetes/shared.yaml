@@ -14,5 +14,14 @@ metadata:
 data:
   STREAMHOUSE_KAFKA__LEADERS: Api
   STREAMHOUSE_LOG_FORMAT: Json
-  STREAMHOUSE_SECURITY__CREATE_ADMIN: "true"
   STREAMHOUSE_SHUTDOWN_TIMEOUT: 25s
+---
+# Kubernetes refuses a change of this object, whichever tool sends it. Argo CD then stops before it has pruned the servers.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: streamhouse-mode
+  annotations: { argocd.argoproj.io/sync-wave: "-1" }
+immutable: true
+data:
+  fleet: fleet

@@ -36,7 +36,7 @@ spec:
         fsGroup: 1654
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
-      terminationGracePeriodSeconds: 340
+      terminationGracePeriodSeconds: 31536040
       # Two voters on one machine would fail together.
       affinity:
         podAntiAffinity:
@@ -63,6 +63,9 @@ spec:
           env:
             - name: NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            # The pod does not start without this key, so it never runs with another mode or folder than the release's first.
+            - name: RELEASE_MODE
+              valueFrom: { configMapKeyRef: { name: streamhouse-mode, key: cluster.data.node } }
             - name: AGENT_ID
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: STREAMHOUSE_CLUSTER__ZONE
@@ -74,6 +77,8 @@ spec:
             - { name: STREAMHOUSE_CLUSTER__DNS, value: "$(PODS)" }
             - name: STREAMHOUSE_SECURITY__ADMIN_PASSWORD
               valueFrom: { secretKeyRef: { name: "streamhouse-node", key: admin-password } }
+            # For streamctl in this pod. The servers have no TLS.
+            - { name: STREAMCTL_ALLOW_CLEAR_TEXT_LOGIN, value: "true" }
           ports:
             - { name: kafka, containerPort: 9092 }
             - { name: grpc, containerPort: 50051 }
@@ -96,17 +101,24 @@ spec:
             httpGet: { path: /health/ready, port: health }
             periodSeconds: 5
             timeoutSeconds: 5
-          # The node keeps serving until the others can do without it, or until the time is over.
+          # The node keeps serving until the others can do without it. The wait also ends if it does not answer, or if an uninstall has taken its name.
           lifecycle:
             preStop:
               exec:
                 command:
                   - sh
                   - -c
-                  - >-
-                    STREAMHOUSE_PASSWORD="$STREAMHOUSE_SECURITY__ADMIN_PASSWORD"
-                    streamctl node check "$AGENT_ID" --restart --wait --timeout 300s
-                    --user admin --addr "http://$STREAMHOUSE_ADVERTISED_HOST:50051"
+                  - |
+                    misses=0
+                    while [ $misses -lt 10 ]; do
+                      case $(curl -s -o /dev/null -w '%{http_code}' --noproxy '*' -m 30 "http://$STREAMHOUSE_ADVERTISED_HOST:8079/health/stoppable") in
+                        200 | 404) exit 0 ;;
+                        503) misses=0 ;;
+                        *) misses=$((misses + 1)) ;;
+                      esac
+                      sleep 1
+                    done
+                    exit 1
           resources:
             limits:
               memory: 1536Mi

@@ -16,6 +16,15 @@ data:
   STREAMHOUSE_LOG_FORMAT: Json
   STREAMHOUSE_MODE: Cluster
   STREAMHOUSE_PEERS__SECRET_PATH: /etc/streamhouse/peer-secret
-  STREAMHOUSE_SECURITY__CREATE_ADMIN: "true"
   STREAMHOUSE_SHUTDOWN_TIMEOUT: 25s
   STREAMHOUSE_START_TIMEOUT: 10m
+---
+# Kubernetes refuses a change of this object, whichever tool sends it. Argo CD then stops before it has pruned the servers.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: streamhouse-mode
+  annotations: { argocd.argoproj.io/sync-wave: "-1" }
+immutable: true
+data:
+  cluster.data.node: cluster

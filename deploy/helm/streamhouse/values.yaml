@@ -1,7 +1,7 @@
 # docs/operate/helm.md leads through these values.
 
-# single: one server. cluster: a Raft cluster. fleet: servers on your PostgreSQL and your bucket.
-mode: single
+# single: one server. cluster: a Raft cluster. fleet: servers on your PostgreSQL and your bucket. It is required, and cannot change.
+mode: ""
 
 image:
   # The registry with your images "streamhouse" and "streamhouse-agent".
@@ -46,6 +46,10 @@ backup:
   secret: ""
   # A Secret with the key recovery-key, which encrypts the users' password hashes in backups. A restore then needs it.
   keySecret: ""
+  # For a cloud role instead of keys in the Secret. Azure also needs the label azure.workload.identity/use: "true".
+  serviceAccount:
+    annotations: {}
+  podLabels: {}
   resources:
     requests: { cpu: 500m, memory: 1Gi }
     limits: { memory: 1Gi }
@@ -74,8 +78,10 @@ node:
   storageGiB: 50
   # Two voters on one machine would fail together. Turn this off only for trials.
   onePerMachine: true
-  # How long a pod waits until the cluster can do without it. Then it stops anyway.
-  stopWaitSeconds: 300
+  # How long a pod keeps serving until the cluster can do without it. Then it stops anyway, so the default is a year.
+  stopWaitSeconds: 31536000
+  # Lets Helm upgrade while a node is not ready, as for a change that repairs it.
+  upgradeWhileDown: false
   # No limit on processor time, because a throttled leader misses its heartbeats.
   resources:
     requests: { cpu: "1", memory: 1536Mi }
@@ -114,8 +120,16 @@ cold:
 serviceAccount:
   annotations: {}
 
+# Closes the peer port of a cluster, or of a fleet with tls.peerSecret, to all pods but its servers.
+networkPolicy:
+  enabled: true
+  # Who may reach the other ports, in the form of a NetworkPolicy's "from". Empty for everybody, even if another policy denies them.
+  clients: []
+
 # Additions to the pods of all servers, in Kubernetes' own form.
 pods:
+  # The group of the volumes: a number, none, or auto. That is 1654, but none on OpenShift, which assigns one itself.
+  fsGroup: auto
   labels: {}
   annotations: {}
   nodeSelector: {}

@@ -7,7 +7,7 @@ using StreamHouse.Services.Settings;
 namespace StreamHouse.FrontEnds.Http.Status;
 
 /// <summary>
-/// A port in clear text that serves only the two health checks. Probes of Kubernetes and Docker then need to know nothing of TLS, and no certificate.
+/// A port in clear text that serves only the health checks. Probes of Kubernetes and Docker then need to know nothing of TLS, and no certificate.
 /// </summary>
 internal static class HealthPort
 {
@@ -37,5 +37,15 @@ internal static class HealthPort
 
         // Errors may name hosts and buckets, and anyone can connect here.
         app.MapGet("/health/ready", context => StatusEndpoints.WriteReadinessAsync(context, probe, withDetails: false));
+        if (app.Services.GetService<StopProbe>() is { } stop)
+        {
+            app.MapGet("/health/stoppable", context => WriteStoppableAsync(context, stop));
+        }
+    }
+
+    private static async Task WriteStoppableAsync(HttpContext context, StopProbe stop)
+    {
+        bool mayStop = await stop.MayStopAsync().WaitAsync(context.RequestAborted);
+        context.Response.StatusCode = mayStop ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
     }
 }

@@ -12,6 +12,7 @@ using StreamHouse.Replication.Nodes;
 using StreamHouse.Services.Browsing;
 using StreamHouse.Services.Budgets;
 using StreamHouse.Services.Features;
+using StreamHouse.Services.Health;
 using StreamHouse.Services.Inspection;
 using StreamHouse.Services.Listening;
 using StreamHouse.Services.Metrics;
@@ -291,9 +292,13 @@ internal sealed class ServerStart(Surroundings host)
         .Add(engine.Registry.Answers).Add(engine.OtherGroups).Add(_file?.Hold)
         .Add(new FrontEndMetrics(engine.Metrics.Meter))
         .Add(host.Nodes).Add(host.Nodes is null ? null : new NodeMetrics(engine.Metrics.Meter, host.Nodes))
+        .Add(StopProbeOf(engine))
         .Add(new FetchMemory(host.Settings.Get<KafkaOptions>().FetchesBytesMax, host.Clock))
         .Add(new BrowsingTurns(host.Settings.Get<SearchOptions>(), host.Clock))
         .Add(host.Settings.Get<HttpApiOptions>().Readiness);
+
+    private StopProbe? StopProbeOf(Engine engine) => host.Nodes is null ? null : new(
+        engine.Broker.Cluster, host.Nodes, host.Settings.Get<ClusterMembership>().AgentId, host.Clock, host.Logs.CreateLogger("StreamHouse.Health"));
 
     private ConnectionLimits FitConnections()
     {

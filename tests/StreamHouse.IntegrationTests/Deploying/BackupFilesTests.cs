@@ -18,7 +18,8 @@ public sealed class BackupFilesTests
         (await DeployFiles.RunAsync("systemd-analyze", "verify", timer)).Error.ShouldNotContain("streamhouse-backup");
 
         string[] lines = [.. unit.Split('\n').Where(line => line.StartsWith(Start, StringComparison.Ordinal)).Select(line => line[Start.Length..])];
-        V1PodSpec pod = KubernetesYaml.Deserialize<V1CronJob>(DeployFiles.Read("backup/cronjob.yaml"), strict: true).Spec.JobTemplate.Spec.Template.Spec;
+        V1PodSpec pod = KubernetesYaml.LoadAllFromString(DeployFiles.Read("backup/cronjob.yaml"), strict: true).OfType<V1CronJob>().Single()
+            .Spec.JobTemplate.Spec.Template.Spec;
         pod.InitContainers.Concat(pod.Containers).Select(c => string.Join(' ', c.Command.Skip(1)).Replace('(', '{').Replace(')', '}')).ShouldBe(lines);
         string keep = DeployFiles.Assignments(DeployFiles.Read("backup/backup.env").Split('\n'))["BACKUP_KEEP"];
         lines.Select(line => line.Contains("--keep", StringComparison.Ordinal)).ShouldBe([false, false, true]);

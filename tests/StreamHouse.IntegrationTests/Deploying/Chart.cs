@@ -15,6 +15,8 @@ internal sealed class Chart
     private static readonly Lazy<Task<string>> Tools = new(() =>
         PackageInstaller.InstallAsync(Path.Combine(GuidePages.Root, "tests/StreamHouse.IntegrationTests/Deploying/tools"), "environment.yml"));
 
+    private static readonly string SingleMode = Path.Combine(GuidePages.Root, "tests/StreamHouse.IntegrationTests/Deploying/single.yaml");
+
     private readonly List<object> _objects;
 
     private Chart(string text)
@@ -39,7 +41,7 @@ internal sealed class Chart
 
     public static async Task<ToolRun> TryRenderAsync(string values, params string[] options) => await Tool.RunAsync(
         Path.Combine(await ToolsAsync(), "helm"),
-        ["template", "events", DeployFiles.PathOf("helm/streamhouse"), "-n", Namespace, "-f", "-", .. options],
+        ["template", "events", DeployFiles.PathOf("helm/streamhouse"), "-n", Namespace, "-f", SingleMode, "-f", "-", .. options],
         values);
 
     public static async Task<Chart> RenderAsync(string values, params string[] options)

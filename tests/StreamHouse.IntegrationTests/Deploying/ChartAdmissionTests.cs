@@ -48,7 +48,36 @@ public sealed class ChartAdmissionTests(KubernetesApi api) : IClassFixture<Kuber
 
         ToolRun forgetful = await api.TryAsync("helm upgrade streamhouse deploy/helm/streamhouse -n streamhouse --set image.tag=next");
         forgetful.ExitCode.ShouldBe(1);
-        forgetful.Error.ShouldContain("this release runs with mode=cluster");
+        forgetful.Error.ShouldContain("mode: set it");
+
+        const string Upgrade = "helm upgrade streamhouse deploy/helm/streamhouse -n streamhouse --reset-then-reuse-values --set";
+        (await api.TryAsync($"{Upgrade} mode=single")).Error.ShouldContain("this release runs with mode=cluster");
+        (await api.TryAsync($"{Upgrade} settings.STREAMHOUSE_DATA_DIR=/data/other")).Error.ShouldContain("the records are at cluster.data.node");
+
+        await api.RunAsync(
+            """kubectl -n streamhouse patch statefulset streamhouse-node --subresource status -p '{"status":{"replicas":3,"readyReplicas":2}}'""");
+        (await api.TryAsync($"{Upgrade} image.tag=next")).Error.ShouldContain("Only 2 of 3 nodes are ready");
+        await api.RunAsync($"{Upgrade} image.tag=next,node.upgradeWhileDown=true");
+    }
+
+    // Argo CD renders like this, without a look at the cluster.
+    [Theory]
+    [InlineData("changed-mode", "mode=single")]
+    [InlineData("changed-folder", "mode=cluster,settings.STREAMHOUSE_DATA_DIR=/data/other")]
+    public async Task Without_lookups_no_pod_can_start_with_another_mode_or_folder(string space, string values)
+    {
+        await CreateNamespaceAsync(space);
+        await api.RunAsync(Sync("mode=cluster"));
+
+        (await api.TryAsync(Sync(values))).Error.ShouldContain("immutable");
+
+        string needed = await api.RunAsync($"{Render(values)} | grep -o 'name: streamhouse-mode, key: [a-z.]*' | cut -d' ' -f4");
+        string present = await api.RunAsync($"kubectl -n {space} get configmap streamhouse-mode -o json | jq -r '.data | keys[]'");
+        needed.ShouldNotBeOneOf("", present);
+
+        string Render(string set) => $"helm template streamhouse deploy/helm/streamhouse -n {space} --set {set}";
+
+        string Sync(string set) => $"{Render(set)} | kubectl -n {space} apply -f -";
     }
 
     [Theory]

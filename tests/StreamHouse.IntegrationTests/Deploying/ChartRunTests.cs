@@ -11,6 +11,7 @@ public sealed class ChartRunTests(S3Gateway gateway) : FolderTest
 {
     private const string Password = "it's \"a\" $password";
     private const string InsideHost = "events.team.svc";
+    private const string AskToStop = "curl -s -w '%{http_code}' http://$STREAMHOUSE_ADVERTISED_HOST:8079/health/stoppable";
 
     private Chart _chart = null!;
 
@@ -34,15 +35,19 @@ public sealed class ChartRunTests(S3Gateway gateway) : FolderTest
         await ShouldBeScrapedAsync(site);
         await site.Pods[2].Process!.KillAsync();
 
-        string said = Path.Combine(Folder, "hook.txt");
-        await File.WriteAllTextAsync(said, "", Ct);
-        Task<ToolRun> hook = site.ExecAsync(site.Pods[1], ["sh", "-c", "exec \"$@\" 2>\"$0\"", said, .. HookOf(site.Pods[1])]);
-        await Eventually.TrueAsync(() => hook.IsCompleted || File.ReadAllText(said).Contains("no majority without it", StringComparison.Ordinal));
-        hook.IsCompleted.ShouldBeFalse(await File.ReadAllTextAsync(said, Ct));
+        ServerProcess node = site.Pods[1].Process!;
+        await Eventually.TrueAsync(async () => (await site.ExecAsync(site.Pods[1], "sh", "-c", AskToStop)).Output == "503");
+        Task<ToolRun> hook = site.ExecAsync(site.Pods[1], HookOf(site.Pods[1]));
+        node.Log.ShouldNotContain(Password);
+        await node.WaitForLogAsync("This node may not stop yet");
+
+        // The hook of a node that does not answer gives up after ten attempts. The other one has asked as often by then.
+        (await site.ExecAsync(site.Pods[2], HookOf(site.Pods[2]))).ExitCode.ShouldBe(1);
+        hook.IsCompleted.ShouldBeFalse(node.Log);
         await site.StartAsync(site.Pods[2]);
 
-        (await hook).ExitCode.ShouldBe(0, await File.ReadAllTextAsync(said, Ct));
-        (await hook).Output.ShouldContain("events-node-1 may stop");
+        (await hook).ExitCode.ShouldBe(0, node.Log);
+        site.Pods[1].Template.Spec.TerminationGracePeriodSeconds!.Value.ShouldBeGreaterThan(365 * 24 * 3600);
     }
 
     [Fact]
@@ -52,7 +57,7 @@ public sealed class ChartRunTests(S3Gateway gateway) : FolderTest
         await using (ChartSite first = await StartAsync("mode=cluster,tls.secret=,tls.peerSecret=,external.host="))
         {
             await ShouldServeAsync(first, "inside");
-            (await first.ExecAsync(first.Pods[0], HookOf(first.Pods[0]))).Output.ShouldContain("may stop");
+            (await first.ExecAsync(first.Pods[0], HookOf(first.Pods[0]))).ExitCode.ShouldBe(0);
         }
         await using ChartSite site = await StartAsync("mode=cluster");
         await ShouldServeAsync(site, "outside");
@@ -175,6 +180,7 @@ public sealed class ChartRunTests(S3Gateway gateway) : FolderTest
         {
             ["STREAMHOUSE_ADDR"] = $"{url}:50051", ["HTTP"] = $"{url}:8080", ["KAFKA"] = $"{host}:{kafkaPort}",
             ["STREAMHOUSE_USER"] = "admin", ["STREAMHOUSE_PASSWORD"] = Password, ["STREAMCTL_TLS_CA"] = HasTls ? "clients.pem" : "",
+            ["STREAMCTL_ALLOW_CLEAR_TEXT_LOGIN"] = $"{!HasTls}",
         };
         ToolRun run = await site.RunAsync(place, variables, ["sh", "-ec", commands]);
         run.ExitCode.ShouldBe(0, $"{commands}\n{run.Output}\n{run.Error}");

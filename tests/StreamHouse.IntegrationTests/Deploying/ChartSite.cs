@@ -179,6 +179,7 @@ internal sealed class ChartSite : IAsyncDisposable
             {
                 null => Expand(variable.Value, variables).Replace("0.0.0.0", pod.Address, StringComparison.Ordinal),
                 { SecretKeyRef: { } secret } => _secrets[secret.Name][secret.Key],
+                { ConfigMapKeyRef: { } map } => DataOf(secret: null, map.Name)[map.Key],
                 { FieldRef.FieldPath: "status.podIP" } => pod.Address,
                 { FieldRef.FieldPath: "metadata.name" } => pod.Name,
                 { FieldRef.FieldPath: "metadata.namespace" } => Chart.Namespace,

@@ -22,6 +22,9 @@ public sealed class ChartTests : FolderTest
 
     [Theory]
     [InlineData("mod: cluster", "'mod' not allowed")]
+    [InlineData("mode: ''", "It has no default")]
+    [InlineData("settings: { STREAMHOUSE_MODE: Cluster }", "the value 'mode' decides")]
+    [InlineData("pods: { fsGroup: root }", "/pods/fsGroup")]
     [InlineData("mode: raft", "'single', 'cluster', 'fleet'")]
     [InlineData("tls: { secert: a }", "'secert' not allowed")]
     [InlineData("node: { resources: { limits: { memroy: 1Gi } } }", "memroy")]
@@ -104,6 +107,64 @@ public sealed class ChartTests : FolderTest
         }
         chart.Named<V1ConfigMap>("events-dashboards").Data.Values
             .ShouldBe(Directory.GetFiles(PathOf("grafana")).Select(File.ReadAllText), ignoreOrder: true);
+    }
+
+    [Fact]
+    public async Task The_mode_has_no_default_and_no_server_prints_a_password()
+    {
+        $"{Yaml(Read("helm/streamhouse/values.yaml"))["mode"]}".ShouldBeEmpty();
+        (await Chart.TryRenderAsync("mode: fleet")).Output.ShouldNotContain("CREATE_ADMIN");
+    }
+
+    [Fact]
+    public async Task A_file_can_have_a_name() => FileOf(await Chart.RenderAsync("apply: { name: shop, topics: [] }")).ShouldContain("name: shop");
+
+    [Theory]
+    [InlineData("auto", "v1", 1654L)]
+    [InlineData("auto", "security.openshift.io/v1", null)]
+    [InlineData("none", "v1", null)]
+    [InlineData("1000680000", "security.openshift.io/v1", 1000680000L)]
+    public async Task OpenShift_assigns_the_group_of_the_volumes(string value, string api, long? group)
+    {
+        Chart chart = await Chart.RenderAsync($"{Chart.Example}pods: {{ fsGroup: {value} }}", "--api-versions", api);
+
+        chart.Named<V1StatefulSet>("events-server").Spec.Template.Spec.SecurityContext.FsGroup.ShouldBe(group);
+        chart.Named<V1CronJob>("events-backup").Spec.JobTemplate.Spec.Template.Spec.SecurityContext.FsGroup.ShouldBe(group);
+    }
+
+    [Fact]
+    public async Task The_backup_has_a_cloud_role_that_the_servers_lack()
+    {
+        Chart chart = await Chart.RenderAsync("backup: { enabled: true, serviceAccount: { annotations: { role: vault } }, podLabels: { use: a } }");
+
+        V1PodTemplateSpec job = chart.Named<V1CronJob>("events-backup").Spec.JobTemplate.Spec.Template;
+        (chart.Named<V1ServiceAccount>(job.Spec.ServiceAccountName).Annotations()["role"], job.Metadata.Labels["use"]).ShouldBe(("vault", "a"));
+        chart.Named<V1StatefulSet>("events-server").Spec.Template.Spec.ServiceAccountName.ShouldNotBe(job.Spec.ServiceAccountName);
+    }
+
+    [Theory]
+    [InlineData("mode=cluster")]
+    [InlineData("mode=fleet,cold.enabled=true")]
+    public async Task Only_servers_reach_the_peer_port_and_everybody_the_others(string values)
+    {
+        Chart chart = await Chart.RenderAsync(Chart.Example, "--set", values);
+
+        V1NetworkPolicySpec policy = chart.Named<V1NetworkPolicy>("events-peers").Spec;
+        V1PodTemplateSpec api = chart.Named<V1Deployment>("events-api").Spec.Template;
+        foreach (V1PodTemplateSpec pod in chart.All<V1StatefulSet>().Select(s => s.Spec.Template).Append(api))
+        {
+            Selects(policy.PodSelector).ShouldBeTrue();
+            foreach (V1ContainerPort port in pod.Spec.Containers[0].Ports)
+            {
+                V1NetworkPolicyIngressRule rule = policy.Ingress.Single(r => r.Ports.Any(p => Covers(p, port.ContainerPort)));
+                (port.Name == "peers" ? Selects(rule.FromProperty.Single().PodSelector) : rule.FromProperty is null).ShouldBeTrue(port.Name);
+            }
+
+            bool Selects(V1LabelSelector selector) => selector.MatchLabels.All(pod.Metadata.Labels.Contains)
+                && selector.MatchExpressions.All(term => term.Values.Contains(pod.Metadata.Labels[term.Key]));
+        }
+
+        static bool Covers(V1NetworkPolicyPort range, int port) => range.Port.ToInt() <= port && port <= (range.EndPort ?? range.Port.ToInt());
     }
 
     private static string FileOf(Chart chart) => chart.Named<V1ConfigMap>("events-apply").Data["apply.yaml"];

@@ -42,6 +42,7 @@ public sealed class ClusterFilesTests
 
             settings.Failures.Concat(settings.Warnings).ShouldBeEmpty();
             Should.NotThrow(() => settings.Bind(), variables[Host]);
+            variables.ShouldNotContainKey("STREAMHOUSE_SECURITY__CREATE_ADMIN", "It would print a password into the log.");
         }
     }
 
@@ -164,6 +165,7 @@ public sealed class ClusterFilesTests
             {
                 null => variables.Aggregate(variable.Value, (text, v) => text.Replace($"$({v.Key})", v.Value, StringComparison.Ordinal)),
                 { SecretKeyRef: not null } => "MY-ADMIN-PASSWORD",
+                { ConfigMapKeyRef: { } map } => _objects.OfType<V1ConfigMap>().Single(m => m.Name() == map.Name).Data[map.Key],
                 { FieldRef.FieldPath: "metadata.name" } => $"{Set.Name()}-{ordinal}",
                 { FieldRef.FieldPath: "metadata.namespace" } => "test",
                 { FieldRef.FieldPath: "metadata.labels['topology.kubernetes.io/zone']" } => "",

@@ -53,6 +53,7 @@ public sealed class DeploymentGuideTests(S3Gateway gateway)
         {
             output.ShouldContain(expected);
         }
+        Read("systemd/streamhouse.env").ShouldNotContain("CREATE_ADMIN", customMessage: "It would print a password into the journal.");
         string installed = site.Fill("/etc/systemd/system/streamhouse.service");
         await File.WriteAllTextAsync(installed, site.Fill(await File.ReadAllTextAsync(installed)));
         (await RunAsync("systemd-analyze", "verify", installed)).Error.ShouldNotContain("streamhouse.service");

@@ -46,7 +46,7 @@ public sealed partial class KubernetesTests(S3Gateway gateway)
             _all.OfType<V2HorizontalPodAutoscaler>().Select(a => (a.Spec.ScaleTargetRef.Kind, a.Spec.ScaleTargetRef.Name))
                 .ShouldContain((kind, name));
             _all.OfType<V1ServiceAccount>().Single().Name().ShouldBe(pod.Spec.ServiceAccountName);
-            string stop = _all.OfType<V1ConfigMap>().Single().Data["STREAMHOUSE_SHUTDOWN_TIMEOUT"];
+            string stop = _all.OfType<V1ConfigMap>().Single(m => m.Name() == "streamhouse").Data["STREAMHOUSE_SHUTDOWN_TIMEOUT"];
             pod.Spec.TerminationGracePeriodSeconds!.Value.ShouldBeGreaterThan(5 + int.Parse(stop.TrimEnd('s'), CultureInfo.InvariantCulture));
             V1Service service = _all.OfType<V1Service>().Single(s => Selects(s.Spec.Selector));
             service.Spec.Ports.Select(p => (p.TargetPort.Value, p.Port))
@@ -123,7 +123,7 @@ public sealed partial class KubernetesTests(S3Gateway gateway)
         {
             ["AWS_ENDPOINT_URL"] = site.Bucket.Endpoint, ["AWS_ALLOW_HTTP"] = "true",
         };
-        foreach (V1EnvVar variable in container.Env)
+        foreach (V1EnvVar variable in container.Env.Where(v => v.ValueFrom?.ConfigMapKeyRef is null))
         {
             variables[variable.Name] = variable.ValueFrom?.FieldRef.FieldPath switch
             {

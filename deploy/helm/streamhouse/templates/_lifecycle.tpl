@@ -18,17 +18,24 @@ readinessProbe:
   periodSeconds: 5
   timeoutSeconds: 5
 {{- if eq .kind "node" }}
-# The node keeps serving until the others can do without it, or until the time is over.
+# The node keeps serving until the others can do without it. The wait also ends if it does not answer, or if an uninstall has taken its name.
 lifecycle:
   preStop:
     exec:
       command:
         - sh
         - -c
-        - >-
-          STREAMHOUSE_PASSWORD="$STREAMHOUSE_SECURITY__ADMIN_PASSWORD"
-          streamctl node check "$AGENT_ID" --restart --wait --timeout {{ int .root.Values.node.stopWaitSeconds }}s
-          --user admin --addr "{{ include "streamhouse.scheme" .root }}://$STREAMHOUSE_ADVERTISED_HOST:50051"
+        - |
+          misses=0
+          while [ $misses -lt 10 ]; do
+            case $(curl -s -o /dev/null -w '%{http_code}' --noproxy '*' -m 30 "http://$STREAMHOUSE_ADVERTISED_HOST:8079/health/stoppable") in
+              200 | 404) exit 0 ;;
+              503) misses=0 ;;
+              *) misses=$((misses + 1)) ;;
+            esac
+            sleep 1
+          done
+          exit 1
 {{- else if eq .kind "api" }}
 # The Service still routes new connections to a terminating pod for a moment.
 lifecycle:

@@ -5,6 +5,12 @@
 { app.kubernetes.io/component: {{ .kind }}, app.kubernetes.io/name: {{ .root.Release.Name }} }
 {{- end }}
 
+{{/* Selects the servers of all kinds. */}}
+{{- define "streamhouse.servers" -}}
+matchLabels: { app.kubernetes.io/name: {{ .Release.Name }} }
+matchExpressions: [{ key: app.kubernetes.io/component, operator: In, values: [node, agent, api, cold] }]
+{{- end }}
+
 {{- define "streamhouse.image" -}}
 {{- $image := .root.Values.image -}}
 {{- $name := eq .kind "agent" | ternary "streamhouse-agent" "streamhouse" -}}
@@ -29,6 +35,13 @@
 
 {{- define "streamhouse.secret" -}}
 {{ .Values.secret | default .Release.Name | quote }}
+{{- end }}
+
+{{/* Stands for the place of the release's records: the mode, and the data folder if it has one. */}}
+{{- define "streamhouse.place" -}}
+{{- $settings := include "streamhouse.settings" . | fromYaml -}}
+{{- $folder := eq .Values.mode "fleet" | ternary "" (get $settings "STREAMHOUSE_DATA_DIR") -}}
+{{ .Values.mode }}{{ regexReplaceAll "[^A-Za-z0-9_-]+" $folder "." | trimSuffix "." }}
 {{- end }}
 
 {{- define "streamhouse.configMap" -}}

@@ -117,8 +117,14 @@ automountServiceAccountToken: false
 enableServiceLinks: false
 securityContext:
   runAsNonRoot: true
+  {{- $group := .Values.pods.fsGroup | default "auto" }}
+  {{- if eq (toString $group) "auto" }}
+  {{- $group = .Capabilities.APIVersions.Has "security.openshift.io/v1" | ternary "none" 1654 }}
+  {{- end }}
+  {{- if ne (toString $group) "none" }}
   # The image's user must be able to write the volumes and to read the secrets.
-  fsGroup: 1654
+  fsGroup: {{ int $group }}
+  {{- end }}
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: { type: RuntimeDefault }
 {{- with .Values.image.pullSecrets }}

@@ -1,7 +1,6 @@
 {{/* The variables that the value "settings" can override. */}}
 {{- define "streamhouse.defaults" -}}
 STREAMHOUSE_LOG_FORMAT: Json
-STREAMHOUSE_SECURITY__CREATE_ADMIN: "true"
 STREAMHOUSE_SHUTDOWN_TIMEOUT: 25s
 {{- if eq (include "streamhouse.front" .) "api" }}
 STREAMHOUSE_KAFKA__LEADERS: Api
@@ -54,6 +53,9 @@ env:
 {{- $files := include "streamhouse.files" . | fromYaml -}}
 - name: NAMESPACE
   valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+# The pod does not start without this key, so it never runs with another mode or folder than the release's first.
+- name: RELEASE_MODE
+  valueFrom: { configMapKeyRef: { name: {{ $name }}-mode, key: {{ include "streamhouse.place" .root }} } }
 {{- if ne .kind "server" }}
 - name: AGENT_ID
   valueFrom: { fieldRef: { fieldPath: metadata.name } }
@@ -99,6 +101,9 @@ env:
 - { name: STREAMHOUSE_TLS_CERTIFICATE_PATH, value: {{ .folder }}/tls.crt }
 - { name: STREAMHOUSE_TLS_KEY_PATH, value: {{ .folder }}/tls.key }
 - { name: STREAMCTL_TLS_CA, value: {{ .folder }}/ca.crt }
+{{- else }}
+# For streamctl in this pod. The servers have no TLS.
+- { name: STREAMCTL_ALLOW_CLEAR_TEXT_LOGIN, value: "true" }
 {{- end }}
 {{- with $files.peers }}
 - { name: STREAMHOUSE_PEERS__TLS_CERTIFICATE_PATH, value: {{ .folder }}/tls.crt }

@@ -10,6 +10,17 @@ volumeMounts:
 {{- end }}
 
 {{- if .Values.backup.enabled }}
+# A cloud can give this account access to the backups. The servers have another one, so that they cannot delete them.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ .Release.Name }}-backup
+  namespace: {{ quote .Release.Namespace }}
+  {{- with (.Values.backup.serviceAccount).annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
+automountServiceAccountToken: false
+---
 # A regular backup and its drill. docs/operate/recovery.md has the steps to install it.
 apiVersion: batch/v1
 kind: CronJob
@@ -25,8 +36,13 @@ spec:
       # Each attempt keeps what the last one has copied.
       backoffLimit: 6
       template:
+        {{- with .Values.backup.podLabels }}
+        metadata:
+          labels: {{ toJson . }}
+        {{- end }}
         spec:
           restartPolicy: Never
+          serviceAccountName: {{ .Release.Name }}-backup
           {{- include "streamhouse.podBasics" . | nindent 10 }}
           initContainers:
             - name: create
@@ -37,6 +53,7 @@ spec:
                 - { name: STREAMCTL_TLS_CA, value: /etc/streamhouse-tls/ca.crt }
                 {{- else }}
                 - { name: STREAMHOUSE_ADDR, value: "http://{{ .Release.Name }}:50051" }
+                - { name: STREAMCTL_ALLOW_CLEAR_TEXT_LOGIN, value: "true" }
                 {{- end }}
               {{- include "streamhouse.backupStep" . | nindent 14 }}
             - name: drill

@@ -2,6 +2,12 @@
 {{- if not (regexMatch "^[a-z][a-z0-9-]{0,44}$" .Release.Name) }}
   {{- fail "The release's name begins the names of Services and pods. Begin it with a letter, and use no dots and at most 45 characters." }}
 {{- end }}
+{{- if not .Values.mode }}
+  {{- fail "mode: set it to single, cluster or fleet. It has no default, so that an upgrade without its values cannot start an empty server." }}
+{{- end }}
+{{- if hasKey .Values.settings "STREAMHOUSE_MODE" }}
+  {{- fail "settings.STREAMHOUSE_MODE: the value 'mode' decides that. Remove it." }}
+{{- end }}
 {{- if and (ne (int .Values.node.replicas) 3) (ne .Values.mode "cluster") }}
   {{- fail "node.replicas: only a cluster has nodes. Set mode=cluster." }}
 {{- end }}
@@ -38,7 +44,7 @@
 {{- $sections := list "settings" "schemas" "topics" "mirrors" "queues" "quotas" "rights" }}
 {{- range keys $file }}
   {{- /* Helm reports a text that it cannot parse as the key Error. The servers may still read it, such as JSON with comments. */ -}}
-  {{- if and (regexMatch "^[a-z]+$" .) (not (has . $sections)) }}
+  {{- if and (regexMatch "^[a-z]+$" .) (ne . "name") (not (has . $sections)) }}
     {{- fail (printf "apply: there is no section '%s', so no server would start. Use %s." . (join ", " $sections)) }}
   {{- end }}
 {{- end }}
@@ -52,9 +58,19 @@
     {{- fail (printf "%s.minReplicas: it is above maxReplicas." $kind) }}
   {{- end }}
 {{- end }}
-{{- /* An upgrade without the former values would otherwise replace a cluster with one empty server. */ -}}
+{{- /* Only Helm itself can look these up. Under other tools, the ConfigMap RELEASE-mode and the nodes' hooks do the same. */ -}}
 {{- range $mode, $kind := omit (dict "single" "server" "cluster" "node" "fleet" "agent") .Values.mode }}
   {{- if lookup "apps/v1" "StatefulSet" $.Release.Namespace (printf "%s-%s" $.Release.Name $kind) }}
     {{- fail (printf "mode: this release runs with mode=%s, and its records would stay behind. Keep the mode, or install another release." $mode) }}
   {{- end }}
+{{- end }}
+{{- with (lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-mode" .Release.Name)).data }}
+  {{- if not (hasKey . (include "streamhouse.place" $)) }}
+    {{- fail (printf "The mode or STREAMHOUSE_DATA_DIR has changed, but the records are at %s. Keep both, or install another release." (keys . | first)) }}
+  {{- end }}
+{{- end }}
+{{- $status := (lookup "apps/v1" "StatefulSet" .Release.Namespace (printf "%s-node" .Release.Name)).status | default dict }}
+{{- $ready := int $status.readyReplicas }}
+{{- if and $ready (lt $ready (int $status.replicas)) (not .Values.node.upgradeWhileDown) }}
+  {{- fail (printf "Only %d of %d nodes are ready, and an upgrade would stop another. Wait, or set node.upgradeWhileDown=true." $ready (int $status.replicas)) }}
 {{- end }}
