@@ -35,6 +35,7 @@ public sealed class QueueDefaultTests
         TopicDescription letters = q.Engine.Broker.Topics.Find("g.dead-letters")!;
         (await q.Engine.ReadAllAsync(letters)).ShouldBe(["0:now"]);
         letters.Config.RetentionMs.ShouldBe(-1);
+        letters.Config["message.timestamp.after.max.ms"].ShouldBe($"{long.MaxValue}");
         (await ReadSettingsAsync(q)).Count.ShouldBe(0);
     });
 

@@ -15,9 +15,11 @@ internal sealed class LetterTopics(QueueServices services, ITopicAdmin admin)
     /// <summary>The largest batch of letters.</summary>
     public const int BatchBytesMax = 16 << 20;
 
+    // A letter has the time of its queue's leader, and must not wait because that clock is ahead.
     private static readonly TopicConfig Config = TopicConfig.Default
         .With(QueueRules.TakesDeadLettersName, "true")
         .With("retention.ms", "-1")
+        .With("message.timestamp.after.max.ms", long.MaxValue.ToString(CultureInfo.InvariantCulture))
         .With("max.message.bytes", BatchBytesMax.ToString(CultureInfo.InvariantCulture));
 
     public static bool TakesLetters(TopicDescription? topic) => topic?.Config[QueueRules.TakesDeadLettersName] == "true";
