@@ -5,6 +5,7 @@ using StreamHouse.Broker.Mirroring.Following;
 using StreamHouse.Broker.Mirroring.Linking;
 using StreamHouse.Broker.Mirroring.Mirrors;
 using StreamHouse.Broker.Mirroring.Regions;
+using StreamHouse.Broker.Queues.Leading;
 using StreamHouse.Broker.Requests;
 using StreamHouse.Contracts.Recovery;
 
@@ -17,12 +18,14 @@ internal sealed class LinkParts
 {
     public LinkParts(CoreParts core, RoleParts parts, IRecovery? recovery, Func<Task> followQueues)
     {
+        OlderServers older = new(core.Ports.Clock);
         LinkServices services = new(
             core.Ports, core.Options.Regions, core.Catalog, core.Buffers, core.Loops, parts.AgentGroup ?? "", core.Logger<LinkKeeper>())
         {
             Probe = new(core.Tiered, new(core.Ports.Metadata, core.Barrier), core.Buffers, core.Options.DecompressedBatchBytesMax, core.Ports.Clock),
             Cluster = parts.Cluster,
             KnowsQueues = () => parts.Follower?.View.Nodes.All(static n => n.Session.KnowsQueues) != false,
+            KnowsCopiedDead = () => older.Find(parts.Cluster.View) is null,
             ListQueuesAsync = new QueueRows(core.Ports.Metadata, parts.Cluster).ListAsync,
             FollowQueuesAsync = followQueues,
             IsUpgraded = () => parts.Follower?.View.Nodes.Any(

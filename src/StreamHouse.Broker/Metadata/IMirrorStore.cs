@@ -101,4 +101,11 @@ public sealed record CopiedOffset(string Group, TopicPartition Partition, long O
     /// <summary>Whether it is the start offset of a queue. Older nodes refuse the field, so it is sent only if it is set.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsOfQueue { get; init; }
+
+    /// <summary>The dead records below a queue's start offset. Older nodes refuse this field too.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public CopiedDead? Dead { get; init; }
 }
+
+/// <summary>The counts of a partition's dead records at a source, and the pages with their newest ranges.</summary>
+public sealed record CopiedDead(long Failed, long Expired, IReadOnlyList<StoredPage> Pages);

@@ -6,7 +6,7 @@ namespace StreamHouse.Broker.Remote;
 
 /// <summary>A request of a queue for the leader of its partitions. It is sent once, because a repeated take would use up deliveries.</summary>
 /// <param name="Group">The group id.</param>
-/// <param name="Partitions">The partitions to take from or to wait for, or the one partition of a redrive, a discard or letters.</param>
+/// <param name="Partitions">The partitions to take from or to wait for, or the one partition of any other request.</param>
 public sealed record QueueCall(string Group, IReadOnlyList<TopicPartition> Partitions)
 {
     /// <summary>How many resets and deletions of queues the sender knows of.</summary>
@@ -30,6 +30,9 @@ public sealed record QueueCall(string Group, IReadOnlyList<TopicPartition> Parti
     /// <summary>Discards the dead records among these offsets.</summary>
     public OffsetSpan? Discard { get; init; }
 
+    /// <summary>Asks for the dead records.</summary>
+    public DeadQuestion? ListDead { get; init; }
+
     /// <summary>Appends this batch of dead letters.</summary>
     public ReadOnlyMemory<byte> Letters { get; init; }
 
@@ -39,6 +42,9 @@ public sealed record QueueCall(string Group, IReadOnlyList<TopicPartition> Parti
 
 /// <summary>The offsets from <paramref name="First"/> up to <paramref name="End"/>, which is not among them.</summary>
 public readonly record struct OffsetSpan(long First, long End);
+
+/// <summary>Asks for the newest ranges of dead records, in a state that is not older than a version of the partition's row.</summary>
+public sealed record DeadQuestion(int RangesMax, long Version);
 
 /// <summary>The response to a <see cref="QueueCall"/>. Dispose it unless its records are passed on.</summary>
 public sealed record QueueAnswer : IDisposable
@@ -60,6 +66,9 @@ public sealed record QueueAnswer : IDisposable
 
     /// <summary>The number of discarded records. Null from a server that cannot discard.</summary>
     public long? Discarded { get; init; }
+
+    /// <summary>The text of a list of dead records.</summary>
+    public string? Dead { get; init; }
 
     /// <inheritdoc/>
     public void Dispose()

@@ -1,12 +1,15 @@
 namespace StreamHouse.Contracts.Mirrors;
 
 /// <summary>
-/// The names of the read-only facts about a topic. The links of other clusters read them with its settings.
+/// The names of the read-only facts about a topic or a group. The links of other clusters read them with its settings.
 /// </summary>
 public static class LinkFacts
 {
     /// <summary>The client id of links. Only they get facts that are too long for other Kafka clients.</summary>
     public const string ClientId = "streamhouse-link";
+
+    /// <summary>Of a group: a line for each partition of its queues that has dead records. It begins with the topic and the partition.</summary>
+    public const string DeadRecords = "streamhouse.queue.dead";
 
     /// <summary>Of a sealed topic: <c>partition:offset</c> for each partition that will get no more records.</summary>
     public const string FinalOffsets = "streamhouse.final.offsets";

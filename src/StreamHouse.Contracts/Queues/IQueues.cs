@@ -31,6 +31,9 @@ public interface IQueues
     /// <summary>Describes queues, ordered by group and topic. Null matches all.</summary>
     Task<IReadOnlyList<QueueStatus>> ListAsync(string? group, TopicId? topic, CancellationToken ct);
 
+    /// <summary>Returns <see cref="Mirrors.LinkFacts.DeadRecords"/> for the group's queues whose topics the caller may see.</summary>
+    Task<string> DescribeDeadAsync(string group, Func<string, bool> maySee, CancellationToken ct);
+
     /// <summary>Returns an offset for each partition. <paramref name="start"/> is a time in ms since 1970, or a <see cref="QueueStart"/>.</summary>
     Task<IReadOnlyDictionary<int, long>> FindStartsAsync(string group, TopicId topic, long start, CancellationToken ct);
 

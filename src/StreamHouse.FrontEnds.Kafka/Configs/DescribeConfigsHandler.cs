@@ -40,7 +40,8 @@ internal sealed class DescribeConfigsHandler(IBroker broker, KafkaOptions option
             return new DescribeConfigsResponse { Results = [await AnswerSchemasAsync(only.ResourceName, request, call)] };
         }
         await ConfigResource.LearnAsync(broker, request.Resources.Select(r => (r.ResourceType, r.ResourceName)));
-        if (call.ClientId == LinkFacts.ClientId && request.Resources is [{ ResourceType: ConfigResource.Group }])
+        bool isGroupOfLink = call.ClientId == LinkFacts.ClientId && request.Resources is [{ ResourceType: ConfigResource.Group }];
+        if (isGroupOfLink)
         {
             // Another server may just have changed them, and a promotion reads them for the last time.
             await broker.Cluster.ReadAsync(isFresh: true);
@@ -63,6 +64,10 @@ internal sealed class DescribeConfigsHandler(IBroker broker, KafkaOptions option
                 if (result.ErrorCode == KafkaErrorCode.None && asked.ResourceType == ConfigResource.Topic)
                 {
                     (result.ErrorCode, result.ErrorMessage) = await PartFailure.OfAsync(() => AddFactsAsync(result, asked, request, call));
+                }
+                else if (result.ErrorCode == KafkaErrorCode.None && isGroupOfLink && call.Version >= 4)
+                {
+                    (result.ErrorCode, result.ErrorMessage) = await PartFailure.OfAsync(() => AddDeadAsync(result, request, call));
                 }
                 results.Add(result);
             }
@@ -122,6 +127,16 @@ internal sealed class DescribeConfigsHandler(IBroker broker, KafkaOptions option
         {
             result.Configs = [.. result.Configs, SchemaFact("true", request)];
         }
+    }
+
+    // A link reads only what is set for a group, so the fact looks like that.
+    private async Task AddDeadAsync(DescribeConfigsResponse.Result result, DescribeConfigsRequest request, KafkaCall call)
+    {
+        bool maySeeGroup = call.Caller.May(RightTo.DescribeQueue, result.ResourceName);
+        string dead = await broker.Queues.DescribeDeadAsync(
+            result.ResourceName, topic => maySeeGroup && call.Caller.May(RightTo.DescribeQueueOfTopic, topic), call.Client.Closed);
+        SettingInfo fact = new(LinkFacts.DeadRecords, dead, SettingType.String, SettingSource.Group, ReadOnly: true, FactMeaning, []);
+        result.Configs = [.. result.Configs, Of(fact, request)];
     }
 
     private IEnumerable<SettingInfo> Wanted(DescribeConfigsRequest.Resource asked, KafkaCall call)

@@ -135,7 +135,17 @@ internal static class QueueAdminSql
     /// <summary>Lets partitions begin anew at offsets. A copy from a mirror's source changes only the rows that follow that source.</summary>
     public static void Restart(SqlSession session, string group, TopicId topic, IReadOnlyList<(int Partition, long Offset)> starts, bool isCopy)
     {
-        int[] changed = session.ExecuteMany(
+        int[] changed = RestartRows(session, group, topic, starts, isCopy);
+        session.ExecuteMany(
+            $"DELETE FROM queue_pages WHERE {QueueSql.OnePartition}", [.. starts.Where((_, i) => changed[i] == 1)],
+            ["@group", "@topic", "@partition"],
+            (start, values) => (values[0], values[1], values[2]) = (group, topic.Value, start.Partition));
+    }
+
+    /// <summary>Like <see cref="Restart"/>, but the caller replaces the pages. Returns 1 for each row that has changed.</summary>
+    public static int[] RestartRows(
+        SqlSession session, string group, TopicId topic, IReadOnlyList<(int Partition, long Offset)> starts, bool isCopy) =>
+        session.ExecuteMany(
             $"""
             UPDATE queue_partitions SET cursor_offset = @offset, start_offset = @offset, {(isCopy ? "version = version + 1" : "copied = 0")},
                    epoch = (SELECT l.epoch FROM partition_leases l WHERE l.topic_id = @topic AND l.partition = @partition),
@@ -144,11 +154,6 @@ internal static class QueueAdminSql
             """,
             starts, ["@group", "@topic", "@partition", "@offset"],
             (start, values) => (values[0], values[1], values[2], values[3]) = (group, topic.Value, start.Partition, start.Offset));
-        session.ExecuteMany(
-            $"DELETE FROM queue_pages WHERE {QueueSql.OnePartition}", [.. starts.Where((_, i) => changed[i] == 1)],
-            ["@group", "@topic", "@partition"],
-            (start, values) => (values[0], values[1], values[2]) = (group, topic.Value, start.Partition));
-    }
 
     /// <summary>Names a server that has no queues. A stopped node of a Raft cluster counts.</summary>
     public static string? FindOlderServer(SqlSession session) =>

@@ -4,7 +4,7 @@ using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Storage.Metadata;
 
-/// <summary>Carries queues into mirrors and branches. A mirror gets only their start offsets.</summary>
+/// <summary>Carries queues into mirrors and branches. A mirror gets only their start offsets and dead records.</summary>
 internal static class QueueCopySql
 {
     /// <summary>
@@ -21,7 +21,7 @@ internal static class QueueCopySql
             (string group, TopicId topic) = (starts[0].Group, starts[0].Partition.Topic);
             Dictionary<TopicPartition, QueueRow> rows = QueueSql.List(session, group, topic).ToDictionary(row => row.Partition);
             CopiedOffset[] changes = Array.FindAll(
-                starts, o => !rows.TryGetValue(o.Partition, out QueueRow? row) || (row.IsCopied && row.StartOffset != o.Offset));
+                starts, o => !rows.TryGetValue(o.Partition, out QueueRow? row) || (row.IsCopied && !IsStored(o, row)));
             if (changes.Length == 0 || !MayShare(session, group))
             {
                 continue;
@@ -50,7 +50,19 @@ internal static class QueueCopySql
             ON CONFLICT (topic_id, group_id, partition) DO NOTHING
             """,
             ("@group", group), ("@topic", topic.Value), ("@version", NewVersion(session)));
-        QueueAdminSql.Restart(session, group, topic, Array.ConvertAll(starts, o => (o.Partition.Partition, o.Offset)), isCopy: true);
+        QueueAdminSql.Restart(
+            session, group, topic, [.. starts.Where(o => o.Dead is null).Select(o => (o.Partition.Partition, o.Offset))], isCopy: true);
+        foreach (CopiedOffset start in starts)
+        {
+            int partition = start.Partition.Partition;
+            if (start.Dead is { } dead && QueueAdminSql.RestartRows(session, group, topic, [(partition, start.Offset)], isCopy: true) is [1])
+            {
+                session.Execute(
+                    $"UPDATE queue_partitions SET dead = @dead, expired = @expired WHERE {QueueSql.OnePartition}",
+                    ("@dead", dead.Failed), ("@expired", dead.Expired), ("@group", group), ("@topic", topic.Value), ("@partition", partition));
+                QueueSql.ReplacePages(session, group, start.Partition, dead.Pages);
+            }
+        }
     }
 
     /// <summary>Gives a new mirror the start offsets of the topic that it replaces, within bounds. The mirror has not reached them yet.</summary>
@@ -91,6 +103,10 @@ internal static class QueueCopySql
             }
         }
     }
+
+    // Records die only as the start offset passes them, so the counts tell all other changes.
+    private static bool IsStored(CopiedOffset start, QueueRow row) =>
+        (row.StartOffset, row.Counts.Dead, row.Counts.Expired) == (start.Offset, start.Dead?.Failed ?? 0, start.Dead?.Expired ?? 0);
 
     private static bool MayShare(SqlSession session, string group) =>
         QueueAdminSql.IsGroup(session, group) || (GroupSql.Find(session, group) is null && QueueAdminSql.FindOlderServer(session) is null);

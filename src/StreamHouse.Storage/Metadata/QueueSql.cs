@@ -48,9 +48,7 @@ internal static class QueueSql
         {
             throw Unknown();
         }
-        List<StoredPage> pages = session.Query(
-            $"SELECT page, ranges FROM queue_pages WHERE {OnePartition} ORDER BY page", static row => new StoredPage(row.Long(0), row.Bytes(1)), key);
-        return new QueueLoad(found, pages, session.Scalar("SELECT version FROM membership")!.Value);
+        return new QueueLoad(found, ReadPages(session, key), session.Scalar("SELECT version FROM membership")!.Value);
     }
 
     /// <summary>The rows of a deleted topic stay for a while. They take no write, because its leader may not know of the deletion yet.</summary>
@@ -106,6 +104,20 @@ internal static class QueueSql
 
     public static BrokerException Unknown() =>
         new(BrokerErrorCode.UnknownQueue, "The group has no queue of this topic. Check both names with 'streamctl queue list', or create it.");
+
+    /// <summary>Gives a partition exactly these pages. It writes only those that differ.</summary>
+    public static void ReplacePages(SqlSession session, string group, TopicPartition partition, IReadOnlyList<StoredPage> pages)
+    {
+        (string, object?)[] key = [("@group", group), ("@topic", partition.Topic.Value), ("@partition", partition.Partition)];
+        Dictionary<long, byte[]> present = ReadPages(session, key).ToDictionary(page => page.Number, page => page.Ranges);
+        IEnumerable<StoredPage> changes = pages.Where(page => !page.Ranges.AsSpan().SequenceEqual(present.GetValueOrDefault(page.Number)))
+            .Concat(present.Keys.Except(pages.Select(page => page.Number)).Select(number => new StoredPage(number, [])));
+        QueueRow row = new(group, partition, 0, 0, 0, 0, default, IsFull: false);
+        WritePages(session, [.. changes.Select(page => (row, page))]);
+    }
+
+    private static List<StoredPage> ReadPages(SqlSession session, (string, object?)[] key) => session.Query(
+        $"SELECT page, ranges FROM queue_pages WHERE {OnePartition} ORDER BY page", static row => new StoredPage(row.Long(0), row.Bytes(1)), key);
 
     private static void WritePages(SqlSession session, List<(QueueRow Row, StoredPage Page)> pages)
     {

@@ -4,7 +4,7 @@ using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Regions;
 
-/// <summary>The settings of queues follow a mirror.</summary>
+/// <summary>The settings and the dead records of queues follow a mirror.</summary>
 public sealed class QueueMirrorTests
 {
     [Fact]
@@ -47,6 +47,38 @@ public sealed class QueueMirrorTests
         (await west.UntilAsync("orders", _ => true)).State.ShouldBe(MirroringState.Promoting);
         await west.RunAsync("queue create local billing -c streamhouse.order=key");
         await west.UntilAsync("orders", mirror => mirror.State == MirroringState.Promoted);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData(" --force")]
+    public async Task Dead_records_stay_dead_after_a_promotion_until_they_are_redriven(string options)
+    {
+        await using RegionRig rig = await TestSite.Quiet.With(BackgroundWork.Checkpoints).StartRegionsAsync();
+        (Region east, Region west) = rig;
+        await east.CreateAsync("orders", "discarded", "done", "failed", "open");
+        await east.RunAsync("queue create orders billing");
+        await east.RunAsync("queue receive orders billing --wait 30s --then reject");
+        await east.RunAsync("queue receive orders billing --wait 30s");
+        await east.RunAsync("queue receive orders billing --wait 30s --then reject");
+        await west.RunAsync("mirror create orders --link east");
+        await UntilDeadAsync(2);
+        await east.Client.Queues.DiscardAsync("orders", "billing", 0, 0, 0, Ct);
+        await UntilDeadAsync(1);
+
+        await west.RunAsync($"mirror promote orders{options}");
+
+        (await ReceiveAsync()).ShouldBe([3]);
+        await UntilDeadAsync(1);
+        (await west.Client.Queues.RedriveAsync("orders", "billing", ct: Ct)).ShouldBe(1);
+        (await ReceiveAsync()).ShouldBe([2]);
+
+        Task UntilDeadAsync(int records) =>
+            Eventually.TrueAsync(async () => (await west.Client.Queues.ListAsync("orders", ct: Ct)).Sum(queue => queue.Counts.Dead) == records);
+
+        async Task<IEnumerable<long>> ReceiveAsync() =>
+            (await west.Client.Queues.ReceiveAsync("orders", "billing", 10, Eventually.Limit / 4, TimeSpan.FromHours(1), Ct))
+            .Select(received => received.Record.Offset);
     }
 
     private static async Task<IReadOnlyDictionary<string, string>> SettingsAsync(Region region) =>

@@ -127,6 +127,7 @@ internal sealed class MirrorSteps(Stage stage)
         (bool isBlind, stage.OpenSkip) = (stage.HasNewHistory, null);
         stage.Ledger.OrderedFrom = isBlind ? stage.Ledger.Records.Count : stage.Ledger.OrderedFrom;
         stage.Workers?.ExcuseSince(TimeSpan.Zero);
+        stage.Workers?.ExcuseDead();
         Swap();
 
         // Schemas that were not copied yet are a part of the loss. An id of another schema must have been reported.

@@ -97,8 +97,7 @@ internal sealed class Operator : IDisposable
                 return Task.FromResult(reader.Unread.FirstOrDefault() is { } record ? $"The group {reader.Group} does not get {record}." : null);
             });
         }
-        await _stage.Home.UntilAsync(
-            () => Task.FromResult(_stage.Workers?.Unhandled.FirstOrDefault() is { } record ? $"No worker gets {record}." : null));
+        await (_stage.Workers is { } workers ? _stage.Home.UntilAsync(() => workers.RedriveAsync(_stage.Home)) : Task.CompletedTask);
         _stage.RequireNoOpenSkip();
         await _counters.AuditAsync();
     }

@@ -55,6 +55,10 @@ internal sealed class TopicSteps(Stage stage)
 
             // A mirror's checkpoint has only the start offsets that were copied by then, and those can be of any age.
             stage.Workers?.ExcuseSince(began < stage.PromotedAt ? TimeSpan.Zero : began);
+            if (began < stage.PromotedAt)
+            {
+                stage.Workers?.ExcuseDead();
+            }
             stage.Story.Note(Feature.Restore, $"restores the topic in {Home.Name}, and hears that {later} records may be lost");
             await ContinueAsync("After the restore", missing => missing.Count <= later ? missing : []);
             await stage.FillOffsetsAsync(Home);

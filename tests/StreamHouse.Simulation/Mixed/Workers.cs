@@ -11,7 +11,8 @@ namespace StreamHouse.Simulation.Mixed;
 
 /// <summary>
 /// The workers of a queue, in the producer's region. They create it only where it is missing, so its settings must survive each step of the operator.
-/// They must get each record, none early or out of its order, and none after its confirmed accept.
+/// They must get each record, none early or out of its order, and none after its confirmed accept. They reject some, which a redrive must
+/// bring back at the end.
 /// </summary>
 internal sealed class Workers(SimKernel kernel, Ledger ledger, Story story, QueueChoices choices) : Application(kernel)
 {
@@ -21,13 +22,30 @@ internal sealed class Workers(SimKernel kernel, Ledger ledger, Story story, Queu
 
     private readonly HashSet<Written> _handled = [];
     private readonly Dictionary<Written, TimeSpan> _confirmed = [];
+    private readonly HashSet<Written> _rejected = [];
     private long _holders;
+    private bool _rejects = true;
     private bool _hasQueue;
 
-    public IEnumerable<Written> Unhandled => ledger.Records.Where(r => r.IsOwed && !_handled.Contains(r) && !ledger.IsReplaced(r, _handled));
+    private IEnumerable<Written> Unhandled => ledger.Records.Where(r => r.IsOwed && !_handled.Contains(r) && !ledger.IsReplaced(r, _handled));
 
     /// <summary>Lets the records return whose accepts were confirmed since a time.</summary>
     public void ExcuseSince(TimeSpan time) => _confirmed.Where(c => c.Value >= time).ToList().ForEach(c => _confirmed.Remove(c.Key));
+
+    /// <summary>Lets the queue forget what was rejected so far. A mirror that has just begun anew has only the start offsets.</summary>
+    public void ExcuseDead() => _handled.UnionWith(_rejected);
+
+    /// <summary>Ends the rejections, redrives, and names a record that no worker has handled yet.</summary>
+    public async Task<string?> RedriveAsync(Site site)
+    {
+        _rejects = false;
+        TopicDescription topic = await site.DescribeAsync(Stage.Topic);
+        foreach (TopicPartition partition in Enumerable.Range(0, topic.Partitions).Select(p => new TopicPartition(topic.Id, p)))
+        {
+            await (_hasQueue ? site.OrderAsync(broker => broker.Queues.RedriveAsync(Group, partition, 0, long.MaxValue, default)) : Task.CompletedTask);
+        }
+        return Unhandled.FirstOrDefault() is { } record ? $"No worker gets {record}{(_rejected.Contains(record) ? " after its redrive" : "")}." : null;
+    }
 
     /// <summary>Lets the records return from an offset of each partition on.</summary>
     public void ExcuseFrom(long[] starts) => _confirmed.Keys
@@ -88,7 +106,7 @@ internal sealed class Workers(SimKernel kernel, Ledger ledger, Story story, Queu
             return;
         }
 
-        // Few records die, so most runs would not notice a lost topic of letters.
+        // The workers would not notice a lost backoff, or a lost topic of letters.
         await broker.Cluster.ReadAsync(isFresh: true);
         Dictionary<string, string> wanted = QueueDefaults.Fill(Group, choices.ToRows().ToDictionary(row => row.Key, row => row.Value!));
         string[] changed = [.. broker.Cluster.Settings.Groups.OfQueues(Group).Except(wanted).Select(setting => $"{setting.Key}={setting.Value}")];
@@ -104,7 +122,8 @@ internal sealed class Workers(SimKernel kernel, Ledger ledger, Story story, Queu
         Require(!_confirmed.ContainsKey(record), $"A worker gets {record} in {site.Name} again after a confirmed accept.");
         bool isEarly = record.DueAt - SkewMax > Kernel.World.Clock.GetUtcNow();
         Require(!isEarly, $"A worker gets {record} in {site.Name} before its time.");
-        Written? skipped = choices.IsOrdered ? ledger.FindSkipped(record, Unhandled.Where(older => !ledger.IsReplaced(older, [record]))) : null;
+        IEnumerable<Written> open = Unhandled.Except(_rejected).Where(older => !ledger.IsReplaced(older, [record]));
+        Written? skipped = choices.IsOrdered ? ledger.FindSkipped(record, open) : null;
         Require(skipped is null, $"A worker gets {record} in {site.Name}, but {skipped} is not finished.");
     }
 
@@ -116,10 +135,13 @@ internal sealed class Workers(SimKernel kernel, Ledger ledger, Story story, Queu
         {
             return;
         }
-        _handled.UnionWith(fails ? [] : [record]);
-        Acknowledgement ack = new(taken.Offset, taken.Offset, fails ? AcknowledgeType.Release : AcknowledgeType.Accept);
+        AcknowledgeType type = fails ? AcknowledgeType.Release : _rejects && record.Number % 7 == 2 ? AcknowledgeType.Reject : AcknowledgeType.Accept;
+        _handled.UnionWith(type == AcknowledgeType.Accept ? [record] : []);
+        _rejected.UnionWith(type == AcknowledgeType.Reject ? [record] : []);
+        Acknowledgement ack = new(taken.Offset, taken.Offset, type);
         Settlement settlement = new(taken.Partition, holder, SettlementKind.Receipt, [ack]);
-        if (await site.TryAsync(broker => broker.Queues.SettleAsync(Group, [settlement], default), Group) is [BrokerErrorCode.None] && !fails)
+        if (await site.TryAsync(broker => broker.Queues.SettleAsync(Group, [settlement], default), Group) is [BrokerErrorCode.None]
+            && type == AcknowledgeType.Accept)
         {
             Kernel.Trace.Add(Group, $"has accepted {record}");
             _confirmed[record] = Kernel.Now;

@@ -567,6 +567,9 @@ internal enum EngineBreak
     /// <summary>A mirror copies the start offsets of a queue without its settings.</summary>
     MirrorWithoutQueueSettings,
 
+    /// <summary>A mirror copies the start offsets of a queue without its dead records.</summary>
+    MirrorWithoutDeadRecords,
+
     /// <summary>A deleted topic leaves the groups and settings of its queues.</summary>
     KeepQueueSettingsOfDeletedTopic,
 

@@ -29,6 +29,7 @@ internal static class MixedBreaks
             "new QueueRules(Cluster.Settings.Groups.Of(group))"),
         new(IgnoreSchedules, "RecordAdmission", "rules.DelayMaxMs > 0", "false"),
         new(MirrorWithoutQueueSettings, "QueueSettingsCopier", "!snapshot.HasQueues", "true"),
+        new(MirrorWithoutDeadRecords, "DeadRecordCopier", "services.KnowsCopiedDead()", "false"),
         new(KeepQueueSettingsOfDeletedTopic, "SqlMetadataStore", "QueueSettingSql.Release(s, topic)", "true"),
         new(UndeleteWithoutQueueSettings, "QueueCopySql", "QueueSettingSql.Unpack(session, group, branch);", ""),
     ];
@@ -48,6 +49,7 @@ internal static class MixedBreaks
         DeliberateBreak.Engine(IgnoreQueueDefaults, "gives each queue Kafka's defaults", Failovers, 1, 20),
         DeliberateBreak.Engine(IgnoreSchedules, "delivers a scheduled record at once", Failovers, 1, 20),
         DeliberateBreak.Engine(MirrorWithoutQueueSettings, "promotes a queue without its settings", Failovers, 1, 20),
+        DeliberateBreak.Engine(MirrorWithoutDeadRecords, "promotes a queue without its dead records", Failovers, 1, 20),
         DeliberateBreak.Engine(KeepQueueSettingsOfDeletedTopic, "keeps the settings of a deleted topic's queue", Failovers, 1, 20),
         DeliberateBreak.Engine(UndeleteWithoutQueueSettings, "undeletes a queue without its settings", Failovers, 1, 20),
     ];

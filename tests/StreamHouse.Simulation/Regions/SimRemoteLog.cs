@@ -82,7 +82,7 @@ internal sealed class SimRemoteLog(SimNetwork network, SimProcess process, SimRe
             async b =>
             {
                 await b.Cluster.ReadAsync(isFresh: true);
-                return b.Cluster.Settings.Groups.RowsOf(group);
+                return b.Cluster.Settings.Groups.RowsOf(group).Add(LinkFacts.DeadRecords, await b.Queues.DescribeDeadAsync(group, _ => true, ct));
             },
             ct);
 

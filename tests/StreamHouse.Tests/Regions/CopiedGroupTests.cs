@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Mirroring.Links;
+using StreamHouse.Broker.Mirroring.Mirrors;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Mirrors;
@@ -103,6 +104,30 @@ public sealed class CopiedGroupTests : MirrorRig
         await Eventually.TrueAsync(async () => (await Rig.Store.ListQueuesAsync(null, null, Ct)).Count > 0);
         Rig.Broker.Cluster.Settings.Groups.OfQueues("g")[QueueRules.IsolationName].ShouldBe("read_committed");
     }
+
+    [Fact]
+    public async Task Dead_records_follow_below_the_start_and_those_without_a_range_keep_their_count()
+    {
+        (Source.ShareGroups, Source.Commits[("g", "t")]) = (["g"], 6);
+        Source.ReadGroupSettings = () => new() { [LinkFacts.DeadRecords] = "t 0 9 7 1 1 1 1 4 4 0\nother 0 1 1 0 0 1 0\n" };
+        await CreateAsync();
+
+        await PromoteAsync();
+
+        (await new QueueRig(Rig).DescribeAsync()).Counts.ShouldBe(new() { Ready = 4, Dead = 5, Expired = 1 });
+        (await Rig.Broker.Queues.RedriveAsync("g", new(Topic.Id, 0), 0, long.MaxValue, Ct)).ShouldBe(3);
+        (await new QueueRig(Rig).TakeAsync()).Select(taken => taken.Offset).ShouldBe([1, 4, 5, 6, 7, 8, 9]);
+    }
+
+    [Theory]
+    [InlineData("t 0 9 1")]
+    [InlineData("t x 9 0 0")]
+    [InlineData("t 0 9 -1 0")]
+    [InlineData("t 0 9 2 0 4 1 0 3 1 0")]
+    [InlineData("t 0 9 2 0 8 2 0")]
+    [InlineData("t 0 9 0 0 4 1 0")]
+    [InlineData("t 0 600 2 0 511 2 0")]
+    public void List_of_dead_records_that_is_not_sound_is_refused(string fact) => DeadRecordCopier.Parse(fact).ShouldBeNull();
 
     [Fact]
     public async Task Local_queue_keeps_its_start_when_its_mirror_is_reset()

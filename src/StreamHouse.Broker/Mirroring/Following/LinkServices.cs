@@ -33,6 +33,9 @@ internal sealed record LinkServices(
     /// <summary>Whether all servers serve queues.</summary>
     public Func<bool> KnowsQueues { get; init; } = static () => true;
 
+    /// <summary>Whether all servers have version 0.7 or later, and so know <see cref="CopiedOffset.Dead"/>.</summary>
+    public Func<bool> KnowsCopiedDead { get; init; } = static () => true;
+
     /// <summary>Lists the rows of all queues. It reads nothing in a cluster without queues.</summary>
     public Func<CancellationToken, Task<IReadOnlyList<QueueRow>>> ListQueuesAsync { get; init; } = static async _ => [];
 

@@ -42,7 +42,7 @@ public interface IRemoteLog
     Task<IReadOnlyList<RemoteCommit>?> ReadQueueStartsAsync(string group, CancellationToken ct) =>
         Task.FromResult<IReadOnlyList<RemoteCommit>?>(null);
 
-    /// <summary>Reads the settings that a group has set, with the mark of its defaults if the source has marks. Null if it refuses.</summary>
+    /// <summary>Reads the settings that a group has set. A StreamHouse adds its mark of defaults and its dead records. Null if it refuses.</summary>
     Task<IReadOnlyDictionary<string, string>?> ReadGroupSettingsAsync(string group, CancellationToken ct) =>
         Task.FromResult<IReadOnlyDictionary<string, string>?>(new Dictionary<string, string>());
 

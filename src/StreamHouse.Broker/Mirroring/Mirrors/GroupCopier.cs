@@ -105,10 +105,11 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
         List<CopiedOffset> known =
             [.. groups.Offsets.Where(o => ends.ContainsKey(o.Partition)).Select(o => o with { Offset = Math.Min(o.Offset, ends[o.Partition]) })];
         targets.RemoveAll(m => !awaited.Contains(m.Topic));
-        OffsetSnapshot snapshot = new(known, ends, groups.Problem, groups.Unread, [])
+        List<SourceQueueSettings> queues = await QueueSettingsCopier.ReadAsync(remote, known, ct);
+        OffsetSnapshot snapshot = new(DeadRecordCopier.Attach(services, known, queues, targets), ends, groups.Problem, groups.Unread, [])
         {
             SourceStarts = starts,
-            QueueSettings = await QueueSettingsCopier.ReadAsync(remote, known, ct),
+            QueueSettings = queues,
         };
         return Warn(snapshot, groups, targets, topics, lacking);
 

@@ -2,8 +2,10 @@ using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Mirroring.Following;
 using StreamHouse.Broker.Mirroring.Links;
+using StreamHouse.Broker.Queues.State;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Mirroring.Mirrors;
@@ -12,7 +14,11 @@ namespace StreamHouse.Broker.Mirroring.Mirrors;
 /// <param name="StoredId">The group's id in this cluster's metadata.</param>
 /// <param name="Rows">What the group has set, with its mark. Null if they are unknown.</param>
 /// <param name="Problem">Why they cannot follow whole.</param>
-internal sealed record SourceQueueSettings(string StoredId, Dictionary<string, string>? Rows, string? Problem);
+internal sealed record SourceQueueSettings(string StoredId, Dictionary<string, string>? Rows, string? Problem)
+{
+    /// <summary>The dead records of its queues, which the source tells together with the settings.</summary>
+    public Dictionary<(string Topic, int Partition), DeadList> Dead { get; init; } = [];
+}
 
 /// <summary>
 /// Gives the groups of copied queues the settings of their source. They are stored before the start offsets, so that no queue exists without them.
@@ -64,6 +70,9 @@ internal static class QueueSettingsCopier
             return new SourceQueueSettings(storedId, null, "The link's user needs describe-configs on the group.");
         }
         SourceQueueSettings settings = Check(storedId, set);
+        settings = DeadRecordCopier.Parse(set.GetValueOrDefault(LinkFacts.DeadRecords, "")) is { } dead
+            ? settings with { Dead = dead }
+            : settings with { Problem = "The source's list of its dead records is not readable. Upgrade this cluster." };
 
         // A group that was deleted after its offsets were read looks like one with Kafka's defaults.
         bool isBare = !QueueDefaults.ApplyTo(set) && !set.Keys.Any(GroupSetting.OfQueues.ContainsKey);

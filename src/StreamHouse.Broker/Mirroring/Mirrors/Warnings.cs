@@ -83,7 +83,7 @@ internal static class Warnings
     public static string[] OfQueues(IEnumerable<QueueRow> copied, List<MirrorPartition> partitions)
     {
         return Split(Join([Describe(
-            "Queues follow only by their start offsets and settings. They deliver all later records, also finished ones",
+            "Queues continue at their oldest unfinished records. They deliver all later ones again, also finished ones",
             [.. copied.GroupBy(row => row.Group, (group, rows) => $"{rows.Sum(DistanceOf)} for {GroupName.WithoutPrefix(group)}")])]));
 
         long DistanceOf(QueueRow row) => Math.Max(0, (partitions.ElementAtOrDefault(row.Partition.Partition)?.Offset ?? 0) - row.StartOffset);

@@ -22,6 +22,7 @@ internal sealed class QueueLeader(
         { Wait: { } wait } => AwaitReadyAsync(call, wait, ct),
         { Redrive: { } offsets } => RedriveAsync(call, offsets),
         { Discard: { } offsets } => DiscardAsync(call, offsets),
+        { ListDead: { } question } => ListDeadAsync(call, question),
         { Letters.IsEmpty: false } => AppendAsync(call.Partitions[0], call.Letters),
         _ => SettleAndTakeAsync(call),
     };
@@ -155,6 +156,24 @@ internal sealed class QueueLeader(
 
     private async Task<QueueAnswer> DiscardAsync(QueueCall call, OffsetSpan offsets) =>
         new() { Discarded = await ChangeAsync(await OpenWithLettersAsync(call, offsets), dead => dead.Discard(offsets.First, offsets.End)) };
+
+    private async Task<QueueAnswer> ListDeadAsync(QueueCall call, DeadQuestion question)
+    {
+        OpenedQueue opened = (await OpenAllAsync(call, call.Partitions))[0];
+        QueuePartition queue = opened.Queue ?? throw new BrokerException(opened.Failure!.Code, opened.Failure.Message);
+        DeadList list;
+        Task<BrokerException?> commit;
+        using (queue.Enter())
+        {
+            queue.Refresh();
+            list = DeadList.Of(queue.State, queue.Writer.Describe().LogStartOffset, question.RangesMax);
+
+            // Only a write shows that a link or another leader has changed the row. An idle queue needs none.
+            commit = queue.Version == question.Version ? queue.Commit() : queue.CommitAnyway();
+        }
+        _ = queue.Flush();
+        return await commit is { } failure ? throw new BrokerException(failure.Code, failure.Message) : new QueueAnswer { Dead = list.ToString() };
+    }
 
     private static async Task<long> ChangeAsync(QueuePartition queue, Func<DeadRecords, long> change)
     {

@@ -79,6 +79,9 @@ internal sealed partial class QueuePartition
     /// <summary>Takes stay below this offset. Read it after <see cref="Refresh"/>.</summary>
     public long VisibleEnd => _visibleEnd;
 
+    /// <summary>The version of the row that it knows. Read it only within <see cref="Enter"/>.</summary>
+    public long Version => _stored.Version;
+
     public bool IsClosed => _isClosed;
 
     /// <summary>Whether even a walk over all ranges is short. This is an estimate, which needs no lock.</summary>

@@ -1,6 +1,8 @@
+using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Queues.Leading;
+using StreamHouse.Broker.Queues.State;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
@@ -14,6 +16,8 @@ namespace StreamHouse.Broker.Queues.Serving;
 /// <summary>Implements <see cref="IQueues"/>. Creations, resets and deletions go to the metadata, where the leaders learn of them.</summary>
 internal sealed class QueueRequests(QueueServices services, QueueRoutes routes, IPartitions partitions, AgentGroupScope scope) : IQueues
 {
+    private const int QuestionsAtOnce = 16;
+
     private readonly TakeRotation _rotation = new(services.Clock);
 
     /// <summary>Whether this is an API server.</summary>
@@ -106,6 +110,32 @@ internal sealed class QueueRequests(QueueServices services, QueueRoutes routes, 
             .. queues.Select(queue => queue.Describe(logs, services))
                 .OrderBy(queue => queue.Group, StringComparer.Ordinal).ThenBy(queue => queue.Topic.Name, StringComparer.Ordinal),
         ];
+    }
+
+    public async Task<string> DescribeDeadAsync(string group, Func<string, bool> maySee, CancellationToken ct)
+    {
+        if (!GroupName.IsValid(group) || services.Cluster.Settings.QueueResets is null || services.FindOlderServer() is not null)
+        {
+            return "";
+        }
+        List<(string Topic, QueueRow Row)> having =
+        [
+            .. StoredQueue.AllOf(await StorageFaults.TranslateAsync(() => services.Store.ListQueuesAsync(StoredIdOf(group), null, ct)), services)
+                .Where(queue => maySee(queue.Topic.Name))
+                .SelectMany(queue => queue.Rows.Where(row => row.Counts.Dead + row.Counts.Expired > 0), (queue, row) => (queue.Topic.Name, row)),
+        ];
+        List<string> lines = [];
+        foreach ((string Topic, QueueRow Row)[] some in having.Chunk(QuestionsAtOnce))
+        {
+            lines.AddRange(await TaskWaits.AllAsync(some.Select(one => AskAsync(one.Topic, one.Row))));
+        }
+        return string.Concat(lines);
+
+        async Task<string> AskAsync(string topic, QueueRow row)
+        {
+            QueueCall call = new(group, [row.Partition]) { ListDead = new(Math.Max(1, DeadList.RangesMax / having.Count), row.Version) };
+            return (await routes.AskLeaderAsync(call, ct)).Dead is { } list ? $"{topic} {row.Partition.Partition} {list}\n" : "";
+        }
     }
 
     private static OffsetSpan SpanOf(long first, long last) => new(Math.Max(0, first), Math.Min(last, long.MaxValue - 1) + 1);

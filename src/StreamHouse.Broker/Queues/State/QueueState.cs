@@ -266,10 +266,11 @@ internal sealed class QueueState
     /// <summary>Forgets the offsets from an end on, because the log will use them for other records.</summary>
     public void Cut(long end)
     {
-        FinishAll(RangeKind.Open, end, Cursor);
-        FinishAll(RangeKind.Dead, end, Cursor);
-        Pages.TidyChanged();
+        // A promotion lowers a row without its pages.
         Cursor = Math.Min(Cursor, end);
+        FinishAll(RangeKind.Open, Cursor, long.MaxValue);
+        FinishAll(RangeKind.Dead, Cursor, long.MaxValue);
+        Pages.TidyChanged();
     }
 
     /// <summary>Encodes the pages that have changed since the last call. See <see cref="PageFormat.Write"/>.</summary>
