@@ -79,6 +79,9 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
     public ISplits Splits => Engine.Splits;
 
     /// <inheritdoc/>
+    public ISplitClients SplitClients => Engine.Splitting.Clients;
+
+    /// <inheritdoc/>
     public IQueues Queues => Engine.Queues.Requests;
 
     /// <summary>Measures load, lag and usage.</summary>
@@ -215,7 +218,13 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
     internal Task FlushAsync(TopicPartition partition, CancellationToken ct) => Engine.Parts.Led.FlushAsync(partition, ct);
 
     /// <summary>Uploads what all partitions of this server have now.</summary>
-    public Task FlushAllAsync(CancellationToken ct) => Task.WhenAll(Engine.Led.All.Select(writer => FlushAsync(writer.Partition, ct)));
+    public async Task FlushAllAsync(CancellationToken ct)
+    {
+        foreach (Task flush in Engine.Led.All.Select(writer => FlushAsync(writer.Partition, ct)).ToList())
+        {
+            await flush;
+        }
+    }
 
     private static async Task<LocalBroker> RunAsync(IRole role, CancellationToken ct)
     {

@@ -51,6 +51,9 @@ public interface IBroker
     /// <summary>Splits of topics. Null if the broker cannot split.</summary>
     ISplits? Splits => null;
 
+    /// <summary>Null if this broker cannot split topics.</summary>
+    ISplitClients? SplitClients => null;
+
     /// <summary>Work queues.</summary>
     IQueues Queues => throw new BrokerException(BrokerErrorCode.InvalidRequest, "This broker has no queues.");
 

@@ -20,7 +20,7 @@ internal sealed class SplitParts
             Peers = ports.PeerCalls,
         };
         Admin = new SplitAdmin(
-            ports.Metadata, core.Catalog, parts.Topics, parts.Partitions, core.Judge, parts.AgentGroup ?? "", late, Clients, parts.Groups,
+            ports.Metadata, core.Catalog, parts.Topics, parts.Partitions, core.Judge, parts.AgentGroup ?? "", late, parts.Groups,
             new QueueRows(ports.Metadata, parts.Cluster), core.Options.DecompressedBatchBytesMax, core.Logger<SplitAdmin>());
         Keeper = new SplitKeeper(
             ports.Metadata, core.Catalog, parts.Topics, parts.Writes.Led, parts.Writes.Uploads, core.Options.Splits, ports.Clock,

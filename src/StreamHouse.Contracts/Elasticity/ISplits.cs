@@ -29,17 +29,6 @@ public interface ISplits
     /// </summary>
     /// <param name="request">A batch that belongs to no transaction.</param>
     Task<AppendResult> AppendLateAsync(AppendRequest request) => throw new NotSupportedException("This broker stores no batches.");
-
-    /// <summary>Reports that the caller has refused a batch for a split topic, so that the split waits for the retry. It never fails.</summary>
-    /// <param name="partition">The batch's partition.</param>
-    /// <param name="producerId">Its producer, or -1 if that is not idempotent.</param>
-    /// <param name="isPassedOn">Whether the retry goes to <see cref="AppendLateAsync"/>.</param>
-    Task AwaitRetryAsync(TopicPartition partition, long producerId, bool isPassedOn) => Task.CompletedTask;
-
-    /// <summary>Reports where a client begins to read a partition. A group that begins beyond a split offset needs no commit there.</summary>
-    void NoteStart(TopicPartition partition, string clientId, long offset)
-    {
-    }
 }
 
 /// <summary>A split that has passed its checks.</summary>

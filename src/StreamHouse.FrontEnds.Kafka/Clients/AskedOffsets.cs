@@ -27,8 +27,8 @@ internal sealed class AskedOffsets
         }
     }
 
-    /// <summary>Reports the offsets of a fetch that follow a question. See <see cref="ISplits.NoteStart"/>.</summary>
-    public void NoteFetch(List<FetchPartition> fetched, string? clientId, ISplits? splits)
+    /// <summary>Reports the offsets of a fetch that follow a question. See <see cref="ISplitClients.NoteStart"/>.</summary>
+    public void NoteFetch(List<FetchPartition> fetched, string? clientId, ISplitClients? splits)
     {
         if (_asked is null)
         {

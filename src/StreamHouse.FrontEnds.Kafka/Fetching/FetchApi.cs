@@ -94,7 +94,7 @@ internal sealed class FetchApi(
             wanted.Clear();
             Resolve(plan.Partitions, fetch, known, outcome.Errors, wanted);
         }
-        client.Asked.NoteFetch(wanted, client.Id, broker.Splits);
+        client.Asked.NoteFetch(wanted, client.Id, broker.SplitClients);
         if (client.Promises.TakeUsed(wanted) is { } used)
         {
             // A promise that is not removed expires.

@@ -84,7 +84,7 @@ internal sealed class ListOffsetsHandler(IBroker broker, KafkaOptions options, T
             // franz-go fetches on another connection, but it asks only for the offset that it needs.
             if (client.IsFranzGo)
             {
-                broker.Splits?.NoteStart(new TopicPartition(topic, asked.Partition), client.Id ?? "", answer.Offset);
+                broker.SplitClients?.NoteStart(new TopicPartition(topic, asked.Partition), client.Id ?? "", answer.Offset);
             }
             else
             {

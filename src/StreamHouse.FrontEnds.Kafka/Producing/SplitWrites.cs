@@ -47,7 +47,7 @@ internal sealed class SplitWrites(IBroker broker, TimeProvider clock)
         if (isOutdated && (splits.IsSplitting || isCached))
         {
             bool isPassedOn = isCached && !ProducedBatch.IsTransactional(batch);
-            _ = broker.Splits?.AwaitRetryAsync(new TopicPartition(topic.Id, partition), producer.Id, isPassedOn);
+            _ = broker.SplitClients?.AwaitRetryAsync(new TopicPartition(topic.Id, partition), producer.Id, isPassedOn);
         }
         return isOutdated;
     }

@@ -35,6 +35,8 @@ internal sealed class FaultyBroker(IBroker broker, AppendFaults faults) : IBroke
 
     public ISplits? Splits => broker.Splits;
 
+    public ISplitClients? SplitClients => broker.SplitClients;
+
     public IQueues Queues => broker.Queues;
 
     public BufferPool Buffers => broker.Buffers;

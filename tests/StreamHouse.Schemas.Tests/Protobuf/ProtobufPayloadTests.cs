@@ -43,14 +43,14 @@ public sealed class ProtobufPayloadTests
             Proto3 + "package p; message A {} message B { map<int32, A> m = 1; message C {} message D { message A {} } }");
         ReadOnlySpan<byte> rest = Convert.FromHexString(indexes + "7F");
 
-        PayloadType? type = schema.Select(ref rest)?.Choose([]);
+        PayloadType? type = schema.Select(ref rest);
 
         (type?.Name).ShouldBe(name);
         if (type is not null)
         {
             rest.ToArray().ShouldBe([0x7f]);
             rest = type.Indexes.Span;
-            schema.Select(ref rest)!.Choose([]).ShouldBeSameAs(type);
+            schema.Select(ref rest).ShouldBeSameAs(type);
             schema.Find(name!).ShouldBeSameAs(type);
             schema.Find("A")!.Indexes.ToArray().ShouldBe([0]);
         }

@@ -72,7 +72,7 @@ internal sealed class SplitRun
     public Task BeginWithRefusalAsync() => AskAsync(async b =>
     {
         await b.Splits.SplitAsync(Topic.Id, Hash, dryRun: false, CancellationToken.None);
-        await b.Splits.AwaitRetryAsync(new(Topic.Id, 0), producerId: -1, isPassedOn: false);
+        await b.SplitClients.AwaitRetryAsync(new(Topic.Id, 0), producerId: -1, isPassedOn: false);
         return true;
     });
 

@@ -28,11 +28,11 @@ public class LifecycleTests
         long now = clock.GetUtcNow().ToUnixTimeMilliseconds();
         await AppendAsync(rig, topic, now, "old");
         await AppendAsync(rig, topic, now, "old too");
-        clock.Shift(TimeSpan.FromMinutes(40));
+        clock.Pass(TimeSpan.FromMinutes(40));
 
         // A copy with an old timestamp lives for the whole retention too.
         await AppendAsync(rig, topic, now - 86_400_000, "young");
-        clock.Shift(TimeSpan.FromMinutes(21));
+        clock.Pass(TimeSpan.FromMinutes(21));
 
         await Eventually.TrueAsync(() => rig.Status(topic).LogStartOffset == 2);
         await UntilSegmentsAsync(rig, topic, 1);

@@ -153,9 +153,9 @@ public sealed class SubjectAclTests : IAsyncLifetime
 
         AccessDocuments stored = (await ((IAccessStore)_rig.Engine.Store).ReadAccessAsync(-1, Ct))!;
 
-        JsonProperty member = JsonElement.Parse(stored.ById[Rule.IdOf(OnSubject)]).EnumerateObject().ShouldHaveSingleItem();
-        member.Name.ShouldBe("subjectAcl");
-        member.Value.GetRawText().ShouldBe(
+        JsonElement document = JsonElement.Parse(stored.ById[Rule.IdOf(OnSubject)]);
+        document.EnumerateObject().Select(member => member.Name).ShouldBe(["subjectAcl", "isByHand"]);
+        document.GetProperty("subjectAcl").GetRawText().ShouldBe(
             """{"type":64,"name":"orders","pattern":3,"principal":"User:alice","host":"*","operation":4,"permission":3}""");
         AccessRules.Read(stored).Acls.All.ShouldBe([OnSubject]);
     }

@@ -83,10 +83,10 @@ public sealed class WaitingChildTests : SplitRig
     {
         await RestartAsync(Quick with { FirstCommitWait = TimeSpan.Zero });
         await SplitTwiceAsync();
-        Broker.Splits.NoteStart(new(Topic.Id, 0), "", 0);
+        Broker.SplitClients.NoteStart(new(Topic.Id, 0), "", 0);
         (await StepAsync(isClassic: true)).ShouldBe([0]);
 
-        Array.ForEach(starts, start => Broker.Splits.NoteStart(new(Topic.Id, 0), client, start));
+        Array.ForEach(starts, start => Broker.SplitClients.NoteStart(new(Topic.Id, 0), client, start));
 
         (await JoinAndSyncAsync(Topic.Partitions)).ShouldBe(assigned);
     }

@@ -14,7 +14,7 @@ namespace StreamHouse.Broker.Elasticity.Splitting;
 /// <summary>Checks and begins splits. The leaders of the parents end them. Thread-safe.</summary>
 internal sealed class SplitAdmin(
     IMetadataStore metadata, TopicCatalog catalog, TopicAdmin topics, IPartitions partitions, ChildJudge judge, string agentGroup,
-    LateAppends late, SplitClients clients, IGroupCoordinator coordinator, QueueRows queues, int decompressedBytesMax, ILogger logger) : ISplits
+    LateAppends late, IGroupCoordinator coordinator, QueueRows queues, int decompressedBytesMax, ILogger logger) : ISplits
 {
     private readonly AgentGroupStore _groups = new(metadata, agentGroup);
 
@@ -51,11 +51,6 @@ internal sealed class SplitAdmin(
         });
 
     public Task<AppendResult> AppendLateAsync(AppendRequest request) => late.AppendAsync(request);
-
-    public Task AwaitRetryAsync(TopicPartition partition, long producerId, bool isPassedOn) =>
-        clients.AwaitRetryAsync(partition, producerId, isPassedOn);
-
-    public void NoteStart(TopicPartition partition, string clientId, long offset) => clients.Starts.Note(partition, clientId, offset);
 
     private async Task<HashSet<TopicPartition>> ListAssignedAsync(string group, CancellationToken ct)
     {

@@ -3,6 +3,7 @@ using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Elasticity.Splitting;
@@ -14,8 +15,11 @@ namespace StreamHouse.Broker.Elasticity.Splitting;
 /// <param name="cluster">Null for a single server.</param>
 /// <param name="peers">Null for a single server.</param>
 internal sealed class SplitClients(ITopicCatalog topics, LedPartitions led, ClusterFollower? cluster, IPeerCalls? peers, TimeProvider clock)
+    : ISplitClients
 {
-    public ReaderStarts Starts { get; } = new(clock);
+    private readonly ReaderStarts _starts = new(clock);
+
+    public void NoteStart(TopicPartition partition, string clientId, long offset) => _starts.Note(partition, clientId, offset);
 
     /// <summary>Makes a parent wait for a refused producer. If it is too late for that, and the retry is passed on, the children wait.</summary>
     public async Task AwaitRetryAsync(TopicPartition parent, long producerId, bool isPassedOn)
@@ -53,7 +57,7 @@ internal sealed class SplitClients(ITopicCatalog topics, LedPartitions led, Clus
     {
         if (call.Readers is { } readers)
         {
-            return new SplitAnswer { Starts = [.. call.Partitions.Select(parent => Starts.Find(parent, readers, call.Within))] };
+            return new SplitAnswer { Starts = [.. call.Partitions.Select(parent => _starts.Find(parent, readers, call.Within))] };
         }
         bool isAccepting = false;
         foreach (PartitionWriter writer in call.Partitions.Select(partition => led.Find(partition)).OfType<PartitionWriter>())

@@ -1,4 +1,3 @@
-using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Services.Security.Audit;
 using StreamHouse.Services.Security.Rules;
