@@ -40,11 +40,13 @@ internal sealed class Workers(SimKernel kernel, Ledger ledger, Story story, Queu
     {
         _rejects = false;
         TopicDescription topic = await site.DescribeAsync(Stage.Topic);
-        foreach (TopicPartition partition in Enumerable.Range(0, topic.Partitions).Select(p => new TopicPartition(topic.Id, p)))
+        for (int partition = 0; _hasQueue && partition < topic.Partitions; partition++)
         {
-            await (_hasQueue ? site.OrderAsync(broker => broker.Queues.RedriveAsync(Group, partition, 0, long.MaxValue, default)) : Task.CompletedTask);
+            TopicPartition one = new(topic.Id, partition);
+            await site.OrderAsync(broker => broker.Queues.RedriveAsync(Group, one, 0, long.MaxValue, default));
         }
-        return Unhandled.FirstOrDefault() is { } record ? $"No worker gets {record}{(_rejected.Contains(record) ? " after its redrive" : "")}." : null;
+        return Unhandled.FirstOrDefault() is not { } record ? null
+            : $"No worker gets {record}{(_rejected.Contains(record) ? " after its redrive" : "")}.";
     }
 
     /// <summary>Lets the records return from an offset of each partition on.</summary>

@@ -4,7 +4,7 @@ using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Queues.State;
 
-/// <summary>The dead records below a queue's start in one partition, as a source tells them to a mirror. The later ones are delivered again.</summary>
+/// <summary>The dead records below a queue's start in one partition, as a source tells them to a mirror. Later ones are delivered again.</summary>
 /// <param name="Start">The queue's start offset at that moment.</param>
 /// <param name="Failed">Counts the failed records, also those without a range.</param>
 /// <param name="Expired">The same for the expired ones.</param>
