@@ -43,6 +43,10 @@ public sealed class MixedScenarioTests
     public void A_leader_that_has_missed_a_topics_deletion_confirms_no_accept() => SharedRuns.ShouldHold("mixed", 122101041);
 
     [Fact]
+    public void A_reset_takes_a_group_back_in_a_partition_whose_trim_the_source_has_lost() =>
+        SharedRuns.ShouldHold(MixedScenario.WithoutQueues.Name, 8090112);
+
+    [Fact]
     public void The_table_counts_the_runs_in_which_both_features_acted()
     {
         PairTable table = new();

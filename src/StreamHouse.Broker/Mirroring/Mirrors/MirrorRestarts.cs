@@ -172,6 +172,7 @@ internal sealed class MirrorRestarts(
     {
         // A failback must count exactly, so it fails rather than guesses.
         bool needsAnswers = restart == Restart.Failback;
+        long[] starts = restart == Restart.Reset ? await source.ReadStartsAsync(remote, ct) : [];
         List<(int Partition, Fingerprint Print)> records = [];
         foreach (int[] some in Enumerable.Range(0, Math.Min(logs.Count, source.Topic.Leaders.Count)).Except(diverged).Chunk(16).ToList())
         {
@@ -179,7 +180,10 @@ internal sealed class MirrorRestarts(
             {
                 // A marker after the last record decides about earlier ones, and two histories can differ in it alone.
                 bool endsWithGap = (last?.Offset + 1 ?? logs[partition].LogStartOffset) < logs[partition].HighWatermark;
-                bool isComparable = isRead && !(endsWithGap && source.IsFromCopy);
+
+                // A source that has lost a trim can have new records at the trimmed offsets, and no record here shows that.
+                bool hasLostTrim = last is null && partition < starts.Length && starts[partition] < logs[partition].LogStartOffset;
+                bool isComparable = isRead && !(endsWithGap && source.IsFromCopy) && !hasLostTrim;
                 diverged.UnionWith(isComparable ? [] : [partition]);
                 records.AddRange(last is null ? [] : [(partition, last)]);
             }
