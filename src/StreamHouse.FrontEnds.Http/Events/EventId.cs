@@ -44,6 +44,6 @@ internal sealed record EventId(Dictionary<int, EventPosition> Positions, TopicId
     private static bool TryParse(string text, out long number) =>
         long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out number) && number >= EventPosition.Unknown;
 
-    private static Exception Invalid(string id) =>
+    private static BrokerException Invalid(string id) =>
         Arguments.Invalid($"'Last-Event-ID' is '{id}'. It must be the id of an event, or a list such as 0:15,1:7 (partition:next offset).");
 }

@@ -1,7 +1,6 @@
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.FrontEnds.Http.Topics;
-using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Rights;
 
 namespace StreamHouse.FrontEnds.Http.Mirrors;

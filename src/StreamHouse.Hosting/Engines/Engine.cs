@@ -24,7 +24,6 @@ using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Audit;
 using StreamHouse.Services.Security.Copying;
 using StreamHouse.Services.Security.Limits;
-using StreamHouse.Services.Security.Rules;
 using StreamHouse.Services.Settings;
 using StreamHouse.Services.Starting;
 using StreamHouse.Services.Tracing;

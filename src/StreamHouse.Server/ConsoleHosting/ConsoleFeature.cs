@@ -3,7 +3,6 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.Hosting.Peers;
-using StreamHouse.Hosting.Settings;
 using StreamHouse.Hosting.Stores;
 using StreamHouse.Services.Features;
 using StreamHouse.Services.Listening;
