@@ -74,6 +74,7 @@ internal static class BranchSql
         if (replaced is { } present)
         {
             TopicSql.Delete(session, present);
+            CutSql.CutTopic(session, present);
             QueueSettingSql.Pack(session, present);
         }
         (string, object?) id = ("@id", topic.Id.Value), name = ("@name", topic.Name), version = ("@version", ClusterVersion.Raise(session));

@@ -54,16 +54,8 @@ internal static class CutSql
     public static void CutPartition(SqlSession session, Refounding plan)
     {
         TopicPartition partition = plan.Lease.Partition;
-        string group = session.Query(
-            "SELECT coalesce(agent_group, '') FROM topics WHERE id = @id", row => row.Text(0), ("@id", partition.Topic.Value))[0];
-        foreach (StoredTransaction listed in TransactionSql.List(session, group, onlyUnfinished: true))
-        {
-            // Otherwise it could commit without its records in this partition.
-            while (TransactionSql.Find(session, group, listed.Id) is { State: TransactionState.Ongoing } open && open.Partitions.Contains(partition))
-            {
-                TransactionSql.TryChange(session, group, ForcedAbort.Of(open));
-            }
-        }
+        string group = AgentGroupOf(session, partition.Topic);
+        AbortOpen(session, group, other => other == partition);
         MirrorSql.EndReplicas(session, partition.Topic);
         HashSet<long> producers = [.. plan.Producers];
         IEnumerable<CommitVerdict> verdicts = TransactionSql.List(session, group, onlyUnfinished: false)
@@ -74,6 +66,10 @@ internal static class CutSql
             $"""UPDATE group_offsets SET "offset" = @end, leader_epoch = -1 WHERE {OnePartition} AND "offset" > @end""",
             ("@topic", partition.Topic.Value), ("@partition", partition.Partition), ("@end", plan.EndOffset));
     }
+
+    /// <summary>Aborts the open transactions that have written to a topic which another one replaces.</summary>
+    public static void CutTopic(SqlSession session, TopicId topic) =>
+        AbortOpen(session, AgentGroupOf(session, topic), partition => partition.Topic == topic);
 
     public static bool Finish(SqlSession session, HeldLease lease, Guid holder) => session.Execute(
         $"UPDATE partition_leases SET verdicts = NULL WHERE {OnePartition} AND epoch = @epoch AND holder = @me",
@@ -86,6 +82,21 @@ internal static class CutSql
             long[] numbers = Array.ConvertAll(text.Split(':'), static n => long.Parse(n, CultureInfo.InvariantCulture));
             return new CommitVerdict(numbers[0], (int)numbers[1], (short)numbers[2], numbers[3]);
         });
+
+    private static string AgentGroupOf(SqlSession session, TopicId topic) =>
+        session.Query("SELECT coalesce(agent_group, '') FROM topics WHERE id = @id", row => row.Text(0), ("@id", topic.Value))[0];
+
+    // Otherwise they could commit without their records in the lost partitions.
+    private static void AbortOpen(SqlSession session, string agentGroup, Func<TopicPartition, bool> isLost)
+    {
+        foreach (StoredTransaction listed in TransactionSql.List(session, agentGroup, onlyUnfinished: true))
+        {
+            while (TransactionSql.Find(session, agentGroup, listed.Id) is { State: TransactionState.Ongoing } open && open.Partitions.Any(isLost))
+            {
+                TransactionSql.TryChange(session, agentGroup, ForcedAbort.Of(open));
+            }
+        }
+    }
 
     private static void Store(SqlSession session, List<Lease> leases, Func<Lease, IEnumerable<CommitVerdict>> verdictsOf) => session.ExecuteMany(
         $"UPDATE partition_leases SET verdicts = @verdicts WHERE {OnePartition}", leases, ["@topic", "@partition", "@verdicts"],

@@ -143,6 +143,30 @@ public sealed class BranchTests
     }
 
     [Fact]
+    public async Task Restore_aborts_the_open_transactions_of_its_topic_and_no_others()
+    {
+        await using RecoveryRig rig = await RecoveryRig.StartAsync();
+        await rig.RunAsync("topic create ledger -p 1");
+        string before = await rig.TimeOfAsync();
+        await using StreamHouseClient client = rig.Servers.Connect("a");
+        await using Producer both = client.CreateProducer(new ProducerOptions { TransactionalId = "both" });
+        await using Producer other = client.CreateProducer(new ProducerOptions { TransactionalId = "other" });
+        await using ProducerTransaction torn = await both.BeginTransactionAsync();
+        await using ProducerTransaction whole = await other.BeginTransactionAsync();
+        await both.SendAsync("orders", default, "torn"u8.ToArray());
+        await both.SendAsync("ledger", default, "torn"u8.ToArray());
+        await other.SendAsync("ledger", default, "whole"u8.ToArray());
+
+        await rig.RunAsync($"topic restore orders --at {before}");
+
+        await Should.ThrowAsync<StreamHouseException>(() => torn.CommitAsync());
+        await whole.CommitAsync();
+        await using Consumer consumer = client.CreateConsumer();
+        consumer.Assign("ledger", ConsumerStart.Earliest);
+        (await TestCluster.ReadAsync(consumer, 1)).ShouldBe(["whole"]);
+    }
+
+    [Fact]
     public async Task Branch_shares_objects_and_outlives_its_original_and_a_restart()
     {
         await using RecoveryRig rig = await RecoveryRig.StartAsync();
