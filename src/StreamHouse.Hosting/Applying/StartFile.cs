@@ -1,6 +1,8 @@
 using System.Net;
 using StreamHouse.ApplyFiles;
+using StreamHouse.Broker;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Hosting.Applying.Plans;
 using StreamHouse.Hosting.Applying.Reading;
 using StreamHouse.Hosting.Applying.Remembering;
@@ -88,6 +90,12 @@ internal sealed class StartFile(string path, Declaration declaration, ILogger lo
         ? plan.Only
         : plan.Problems.Select(problem => problem.Place.Entry!).ToHashSet();
 
+    private static async Task NoteStartAsync(LocalBroker broker, FileMemory memory, CancellationToken ct)
+    {
+        IReadOnlyList<ClusterNode> nodes = (await broker.Cluster.ReadAsync(isFresh: true).WaitAsync(ct))?.Nodes ?? [];
+        await memory.NoteStartAsync(broker.NodeId ?? 0, nodes.Where(node => !node.HasExpired).Select(node => node.NodeId).ToHashSet(), ct);
+    }
+
     private async Task RunAsync(Engine engine, CancellationToken ct)
     {
         try
@@ -97,7 +105,7 @@ internal sealed class StartFile(string path, Declaration declaration, ILogger lo
             {
                 _released.TrySetResult();
                 await Task.Delay(pause, ct);
-                plan = await AttemptAsync(engine, OpenEntriesOf(plan), ct);
+                plan = await AttemptAsync(engine, plan.Memory.IsOutdated ? null : OpenEntriesOf(plan), ct);
             }
             log.AppliedFile(path, Skipped.Count);
         }
@@ -128,7 +136,7 @@ internal sealed class StartFile(string path, Declaration declaration, ILogger lo
         Caller server = new(engine.Access, Login.Server, new Origin(FrontEnd.Grpc, IPAddress.Loopback, "--apply"));
         FileMemory memory = declaration.OpenMemory(engine.Access, engine.OtherGroups.Own, isOfStart: true);
         Plan plan = new(engine.Broker, engine.Registry.Parts, server, memory, ct) { Only = only };
-        if (!await plan.TryAsync(default, _ => memory.NoteStartAsync(engine.Broker.NodeId ?? 0, ct)))
+        if (!await plan.TryAsync(default, _ => NoteStartAsync(engine.Broker, memory, ct)))
         {
             return plan;
         }
@@ -161,6 +169,8 @@ internal sealed class StartFile(string path, Declaration declaration, ILogger lo
             log.ApplyWarns($"{text} {(CanPass(problem) ? "The server keeps trying." : "The server skips this change.")}");
         }
         _warned = [.. Skipped];
-        return plan.Problems.Exists(CanPass);
+
+        // The servers with the newer version may all go.
+        return plan.Problems.Exists(CanPass) || plan.Memory.IsOutdated;
     }
 }

@@ -90,6 +90,18 @@ public sealed class StartRightsTests : ApplyRig
         .Select(start => new FileStart(start[0], start[1..]))
         .Aggregate(new AppliedFile("s.yaml", "", IsOfStart: true), StartHistory.Note).Versions[0].ShouldBe(newest);
 
+    [Theory]
+    [InlineData("1a 2b 3a", "23", "b")]
+    [InlineData("1a 2b 3a", "3", "a")]
+    [InlineData("1a 2a 1b 2a", "2", "b")]
+    public void Older_version_succeeds_only_on_a_later_server_that_outlives_the_newer(string starts, string running, string newest)
+    {
+        FileStart[] all = [.. starts.Split(' ').Select(start => new FileStart(start[0], start[1..]))];
+        AppliedFile file = all.Aggregate(new AppliedFile("s.yaml", "", IsOfStart: true), StartHistory.Note);
+
+        StartHistory.Succeed(file, all[^1], running.Select(id => (int)id).ToHashSet()).Versions[0].ShouldBe(newest);
+    }
+
     [Fact]
     public void Stored_form_does_not_change()
     {
@@ -126,6 +138,25 @@ public sealed class StartRightsTests : ApplyRig
             Use(cluster[node].Endpoints.Grpc, "admin");
             cluster[node].Running.NotApplied.ShouldBeEmpty();
         }
+    }
+
+    // As where each rollout replaces the servers by new ones.
+    [Fact, Full]
+    public async Task File_that_returns_to_an_earlier_text_revokes_the_right_once_the_servers_of_the_later_text_are_gone()
+    {
+        Save("s.yaml", Readers("alice"));
+        await using TestCluster cluster = TestSite.Quiet.With(Logins).With($"Apply={FilePath}").CreateCluster(1);
+        await cluster.StartAllAsync(cluster.Site.Seeds);
+        Use(cluster[cluster.Site.Seeds[0]].Endpoints.Grpc, "admin");
+        Save("s.yaml", Readers("alice", "bob"));
+        await cluster.StartAsync("b");
+        Save("s.yaml", Readers("alice"));
+        await cluster.StartAsync("c");
+        await Eventually.ValueAsync(ListReadersAsync, readers => readers == "alice bob");
+
+        await cluster.StopAsync("b");
+
+        await Eventually.ValueAsync(ListReadersAsync, readers => readers == "alice");
     }
 
     private static string Readers(params string[] users) =>

@@ -70,8 +70,13 @@ internal sealed class FileMemory(AccessControl access, AppliedFile blank, string
     public void Forget(IEnumerable<string> claims) => _pruned.UnionWith(claims);
 
     /// <summary>Stores which version a server starts with. Call it before the plan.</summary>
-    public Task NoteStartAsync(int nodeId, CancellationToken ct) => ChangeAsync(
-        (rules, changes, stored) => StartHistory.Note(TakeOverRenamed(rules, changes, stored, nodeId), new FileStart(nodeId, version)), ct);
+    public Task NoteStartAsync(int nodeId, IReadOnlySet<int> running, CancellationToken ct)
+    {
+        FileStart start = new(nodeId, version);
+        return ChangeAsync(
+            (rules, changes, stored) => StartHistory.Succeed(StartHistory.Note(TakeOverRenamed(rules, changes, stored, nodeId), start), start, running),
+            ct);
+    }
 
     /// <summary>Stores claims before their change, so that a crash after the change cannot make the file forget them.</summary>
     public Task ReserveAsync(IEnumerable<string> claims, CancellationToken ct) =>
