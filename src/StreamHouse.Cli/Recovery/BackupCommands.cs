@@ -29,7 +29,7 @@ internal static class BackupCommands
             "create", "Copies a checkpoint, and the objects that earlier backups lack, while the cluster runs. Needs a super user",
             "streamctl backup create --to /mnt/backups/streamhouse", "streamctl backup create --to s3://vault --keep 14")
         {
-            to, keep, options.At, options.AcceptLoss, options.DryRun, options.Format,
+            to, keep, options.AllHistories, options.At, options.AcceptLoss, options.DryRun, options.Format,
         };
         command.Check(parse => parse.GetValue(keep) < 1, "--keep must be 1 or more.");
         command.SetAction((parse, ct) => Places.RunAsync(terminal, async places =>
@@ -141,7 +141,7 @@ internal static class BackupCommands
         HelpfulCommand command = new(
             "prune", "Deletes old backups, and all objects that the others do not need. Needs no server", "streamctl backup prune --from s3://vault --keep 7")
         {
-            from, keep, options.DryRun, options.Format,
+            from, keep, options.AllHistories, options.DryRun, options.Format,
         };
         command.SetAction((parse, ct) => Places.RunAsync(terminal, async places =>
         {

@@ -119,6 +119,9 @@ internal sealed class BackupOutput(Terminal terminal, bool isJson)
         {
             Output.Line(terminal, $"{(isDryRun ? "To delete" : "Deleted")}: the backup of {TimeText.Format(old.TakenAt)}.");
         }
+        Warn(
+            pruned is { Spared: > 0 },
+            $"Kept {Plural.Of(pruned?.Spared ?? 0, "backup")} of another history, whose cluster may still run. --all-histories deletes those too.");
         Warn(pruned is { IsPostponed: true }, "Another run is copying, or was killed within ten minutes. A later run frees the space of old backups.");
     }
 }

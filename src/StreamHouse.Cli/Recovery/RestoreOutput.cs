@@ -24,7 +24,6 @@ internal sealed class RestoreOutput(Terminal terminal, bool isJson, bool hasKey)
             terminal.Error.WriteLine("A dry run does not read the objects' checksums. 'streamctl cluster drill' does.");
         }
         terminal.Error.WriteLine("Topics, users and rights that were removed after the checkpoint come back with it. Remove them again.");
-        terminal.Error.WriteLine("Retention and compaction are paused until: streamctl topic resume --all");
         WriteNextStep(report);
     }
 
@@ -96,6 +95,7 @@ internal sealed class RestoreOutput(Terminal terminal, bool isJson, bool hasKey)
 
     private void WriteNextStep(RestoreReport report)
     {
+        terminal.Error.WriteLine("Retention and compaction are paused until: streamctl topic resume --all");
         if (report.IsInstalled)
         {
             string admin = report is { Users: 0, Index.Contents.HasLogins: true } ? " with --create-admin" : "";

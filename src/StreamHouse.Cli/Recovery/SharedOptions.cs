@@ -24,6 +24,11 @@ internal sealed class SharedOptions(Terminal terminal)
 
     public Option<bool> WithoutUsers { get; } = new("--without-users") { Description = "Continue although the users cannot come back" };
 
+    public Option<bool> AllHistories { get; } = new("--all-histories")
+    {
+        Description = "Let --keep also delete recent backups from before a restore, or of a restored spare server",
+    };
+
     public Option<string?> KeyFile { get; } = new("--key-file")
     {
         Description = "The servers' Recovery:KeyFile, which decrypts the users. Default: STREAMHOUSE_RECOVERY__KEY_FILE",
@@ -46,6 +51,7 @@ internal sealed class SharedOptions(Terminal terminal)
         IsDryRun = parse.GetValue(DryRun),
         AcceptsLoss = parse.GetValue(AcceptLoss),
         AcceptsLostUsers = parse.GetValue(WithoutUsers),
+        PrunesAllHistories = parse.GetValue(AllHistories),
         Key = parse.CommandResult.Command.Options.Contains(KeyFile) ? ReadKey(parse) : null,
         Announce = terminal.Error.WriteLine,
         Progress = new ObjectProgress(terminal).Report,

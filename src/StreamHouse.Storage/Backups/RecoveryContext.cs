@@ -22,6 +22,9 @@ public sealed record RecoveryContext(TimeProvider Clock, IRandomSource Random)
     /// <summary>Whether to continue although the users cannot come back.</summary>
     public bool AcceptsLostUsers { get; init; }
 
+    /// <summary>Whether pruning may delete the backups of another era, although its cluster may still run.</summary>
+    public bool PrunesAllHistories { get; init; }
+
     /// <summary>Gets a sentence when a long step begins.</summary>
     public Action<string> Announce { get; init; } = static _ => { };
 

@@ -12,12 +12,23 @@ public sealed class VaultPruning(Vault vault, RecoveryContext context)
 {
     private const int DeletesAtOnce = 16;
 
+    // Longer than a monthly schedule.
+    private static readonly TimeSpan RivalTime = TimeSpan.FromDays(35);
+
     private readonly VaultLock _lock = new(vault, prunes: true, context);
     private readonly List<CheckpointName> _backups = [];
     private ObjectCount _objects;
+    private int _spared;
 
     /// <summary>What the run has deleted so far. After a failure, the last objects may still be there.</summary>
-    public PruningReport Deleted => new([.. _backups], _objects, IsPostponed: false);
+    public PruningReport Deleted => new([.. _backups], _objects, IsPostponed: false, _spared);
+
+    /// <summary>Lists the backups of other eras whose cluster may still run. A restored spare server has the id of its original.</summary>
+    public static List<CheckpointName> ListRivals(IReadOnlyList<CheckpointName> all, CheckpointName made)
+    {
+        List<CheckpointName> recent = [.. all.Where(name => !name.SharesEraWith(made) && made.TakenAt - name.TakenAt < RivalTime)];
+        return [.. all.Where(name => recent.Exists(name.SharesEraWith))];
+    }
 
     /// <summary>Keeps a number of backups. The one that was just made stays, also if it is not among the newest.</summary>
     public async Task<PruningReport> RunAsync(int keep, CheckpointName made, CancellationToken ct)
@@ -31,8 +42,11 @@ public sealed class VaultPruning(Vault vault, RecoveryContext context)
             all.Insert(1 + all.FindLastIndex(name => name.TakenAt <= made.TakenAt || (name.SharesEraWith(made) && name.Number < made.Number)), made);
         }
 
+        List<CheckpointName> rivals = context.PrunesAllHistories ? [] : ListRivals(all, made);
+        _spared = rivals.Count;
+
         // Two clusters that were restored from one backup repeat numbers. So the backup with the latest time stays too.
-        List<CheckpointName> old = [.. all.SkipLast(keep).Except([made, all.OrderBy(name => name.TakenAt).Last()])];
+        List<CheckpointName> old = [.. all.Except(rivals).SkipLast(keep).Except([made, all.OrderBy(name => name.TakenAt).Last()])];
         Invariant.Check(!old.Contains(made) && all.Count - old.Count >= Math.Min(keep, all.Count), "Pruning keeps the wanted number of backups.");
         foreach (CheckpointName name in (await vault.ListAsync(ct)).Except(old))
         {
@@ -40,7 +54,7 @@ public sealed class VaultPruning(Vault vault, RecoveryContext context)
         }
         if (context.IsDryRun)
         {
-            return new PruningReport(old, default, IsPostponed: false);
+            return new PruningReport(old, default, IsPostponed: false, _spared);
         }
         foreach (CheckpointName name in old)
         {
@@ -125,4 +139,5 @@ public sealed class VaultPruning(Vault vault, RecoveryContext context)
 }
 
 /// <summary>The deleted backups and objects. With <paramref name="IsPostponed"/>, the objects stay because another run has a lock.</summary>
-public sealed record PruningReport(IReadOnlyList<CheckpointName> Backups, ObjectCount Objects, bool IsPostponed);
+/// <remarks><paramref name="Spared"/> counts the backups that stay because they are of another history.</remarks>
+public sealed record PruningReport(IReadOnlyList<CheckpointName> Backups, ObjectCount Objects, bool IsPostponed, int Spared);

@@ -29,7 +29,12 @@ public sealed class ClusterRebuild(RestoreTarget target, RecoveryContext context
                 await claim.ClaimAsync(tables.Store, known: 0, ct);
                 string note =
                     $"from the checkpoint of {CheckpointName.Format(report.Checkpoint.TakenAt)}, with {report.Losses.Count} losses, by {target.Operator}";
-                tables.Write(session => RestoredTables.Finish(session, isRebuild: true, note));
+                tables.Write(session =>
+                {
+                    // A retention may have been raised after the checkpoint.
+                    RestoredTables.PauseCleanup(session);
+                    RestoredTables.Finish(session, isRebuild: true, note);
+                });
                 target.Install(tables.Session, ct);
                 return report with { IsInstalled = true };
             },

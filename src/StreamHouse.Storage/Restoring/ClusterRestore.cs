@@ -16,6 +16,10 @@ public sealed class ClusterRestore(Vault vault, RestoreTarget target, RecoveryCo
     public async Task<RestoreReport> RunAsync(CancellationToken ct)
     {
         target.RequireEmpty();
+        if (context.At is null)
+        {
+            RequireOneHistory(await vault.ListAsync(ct));
+        }
         return await vault.UseAsync(context, backup => RestoreAsync(backup, ct), ct);
     }
 
@@ -32,6 +36,18 @@ public sealed class ClusterRestore(Vault vault, RestoreTarget target, RecoveryCo
             CheckpointDatabase.ListTopics(backup.Tables.Session).TrueForAll(topic => topic.Config.IsCleanupPaused),
             "No restored topic expires records before the operator allows it.");
         return RestoreReport.Of(backup.Name, backup.Index, backup.Tables.Session) with { Objects = backup.Objects.Total };
+    }
+
+    // A restored spare server may have backed up beside its original. Then the newest backup can have the oldest records.
+    private static void RequireOneHistory(List<CheckpointName> all)
+    {
+        if (all is [.., var newest]
+            && all.SkipWhile(name => !name.SharesEraWith(newest)).LastOrDefault(name => !name.SharesEraWith(newest)) is { } other)
+        {
+            throw Vault.Refuse(
+                "Two clusters have backed up to this place in turns, such as an original and a restored spare server. Their last backups are from "
+                + $"{CheckpointName.Format(other.TakenAt)} and {CheckpointName.Format(newest.TakenAt)}. Choose one with --at.");
+        }
     }
 
     private async Task<RestoreReport> RestoreAsync(LoadedBackup backup, CancellationToken ct)

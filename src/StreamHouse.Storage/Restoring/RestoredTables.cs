@@ -72,6 +72,12 @@ internal static class RestoredTables
         LostTails.Cut(session);
 
         // Otherwise retention would empty an old backup within a minute.
+        PauseCleanup(session);
+    }
+
+    /// <summary>Stops retention and compaction in all topics, until the operator resumes them.</summary>
+    public static void PauseCleanup(SqlSession session)
+    {
         foreach (TopicDescription topic in CheckpointDatabase.ListTopics(session))
         {
             TopicSql.ChangeConfig(session, topic.Id, Paused);

@@ -1,7 +1,9 @@
 using System.Text.Json;
+using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Recovery.Checkpoints;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Cli;
+using StreamHouse.Storage.Backups;
 
 namespace StreamHouse.IntegrationTests.Recovery;
 
@@ -33,10 +35,43 @@ public sealed class BackupTests
         await rig.StartSingleAsync("b");
         await rig.Servers.ShouldServeAsync("b");
         (await rig.ReadOffsetAsync("b")).ShouldBe(2);
-        CliRun third = await rig.RunAsync($"backup create --to {rig.Vault} --keep 1 -o json");
+        CliRun third = await rig.RunAsync($"backup create --to {rig.Vault} --keep 1 --all-histories -o json");
         third.Json.GetProperty("deletedBackups").GetInt32().ShouldBe(2);
         RecoveryRig.FilesIn(rig.Vault, "*.seg").Length.ShouldBe(third.Json.GetProperty("objects").GetInt32());
         await rig.RunAsync($"backup verify --from {rig.Vault} --deep");
+    }
+
+    [Fact]
+    public async Task A_restored_spare_neither_deletes_the_backups_of_its_original_nor_passes_for_it()
+    {
+        await using RecoveryRig rig = await RecoveryRig.StartAsync();
+        string first = await rig.TimeOfAsync($"backup create --to {rig.Vault}");
+        await rig.RunAsync($"cluster restore --from {rig.Vault} --data-dir {rig.PathOf("spare")}");
+        await rig.RunAsync("produce orders later");
+        await rig.RunAsync($"backup create --to {rig.Vault}");
+        await rig.StartSingleAsync("spare");
+
+        await rig.RunAsync($"backup create --to {rig.Vault} --keep 1", 0, "2 backups of another history", "--all-histories");
+        await rig.RunAsync($"backup prune --from {rig.Vault} --keep 1");
+
+        await rig.RunAsync($"backup verify --from {rig.Vault} --deep --at {first}");
+        string original = await rig.TimeOfAsync($"backup create --to {rig.Vault} --keep 1 --addr {rig.Servers["a"].Endpoints.Grpc}");
+        string spare = await rig.TimeOfAsync($"backup create --to {rig.Vault} --keep 2");
+        (await rig.RunAsync($"backup list --from {rig.Vault} -o json")).Json.GetArrayLength().ShouldBe(3);
+        string restore = $"cluster restore --from {rig.Vault} --data-dir {rig.PathOf("b")}";
+        await rig.RunAsync(restore, 1, "--at", original, spare);
+        await rig.RunAsync($"{restore} --at {original}");
+    }
+
+    [Theory]
+    [InlineData(34, 2)]
+    [InlineData(36, 0)]
+    public void Pruning_spares_another_history_until_it_has_ended(int silentDays, int spared)
+    {
+        DateTimeOffset start = DateTimeOffset.UnixEpoch;
+        CheckpointName made = new(OwnerState.EraLength + 1, start.AddDays(100 + silentDays), "");
+
+        VaultPruning.ListRivals([new(1, start, ""), new(2, start.AddDays(100), ""), made], made).Count.ShouldBe(spared);
     }
 
     [Fact]

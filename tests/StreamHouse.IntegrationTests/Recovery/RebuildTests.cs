@@ -30,6 +30,22 @@ public sealed class RebuildTests
         (await File.ReadAllTextAsync(rig.PathOf("a", "audit.jsonl"))).ShouldContain("rebuild_cluster");
     }
 
+    [Fact]
+    public async Task Rebuild_pauses_the_cleanup_because_it_can_lack_a_raised_retention()
+    {
+        await using RecoveryRig rig = await RecoveryRig.StartAsync();
+        await rig.RunAsync("topic alter orders -c retention.ms=1h");
+        await rig.TimeOfAsync();
+        string[] kept = rig.ListCheckpointFiles();
+        await rig.RunAsync("topic alter orders -c retention.ms=30d");
+        await rig.LoseDatabaseAsync(kept);
+
+        await rig.RunAsync($"cluster rebuild --data-dir {rig.PathOf("a")}", 0, "streamctl topic resume --all");
+
+        await rig.StartSingleAsync("a");
+        await rig.RunAsync("topic resume --all --dry-run", 0, "Would resume retention and compaction of orders.");
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

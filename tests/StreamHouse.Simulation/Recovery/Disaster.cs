@@ -65,7 +65,7 @@ internal sealed class Disaster(SimRun run, RecoveryRun before, SimWorld next) : 
         }
         run.World.Bucket.Faults = new ObjectFaults();
         CheckpointImage backup = backups.Watch.Present.Values.MaxBy(image => image.Name.TakenAt)!;
-        await ContinueAsync((log, _) => Task.FromResult(backup.Logs[log.Topic.Id]), isPaused: true);
+        await ContinueAsync((log, _) => Task.FromResult(backup.Logs[log.Topic.Id]));
     }
 
     internal override void RequireEmpty() => WrittenLog.Demand(next.Nodes.Count == 0, () => "The new database is in use.");
@@ -118,7 +118,7 @@ internal sealed class Disaster(SimRun run, RecoveryRun before, SimWorld next) : 
         throw new InvariantException("A rebuild has taken the bucket from a running owner.");
     }
 
-    private async Task ContinueAsync(Func<WrittenLog, RecoveryClient, Task<LogImage>> expect, bool isPaused = false)
+    private async Task ContinueAsync(Func<WrittenLog, RecoveryClient, Task<LogImage>> expect)
     {
         using RecoveryRun after = new(run, next, IsFleet ? Durability.Object : Durability.Local);
         IReadOnlyList<TopicDescription> topics = await next.Database.Store.ListTopicsAsync(default);
@@ -126,7 +126,7 @@ internal sealed class Disaster(SimRun run, RecoveryRun before, SimWorld next) : 
         {
             TopicDescription topic = topics.Single(t => t.Id == log.Topic.Id);
             after.Client.Add(log.Branch(
-                isPaused ? topic with { Config = topic.Config.With(TopicConfig.CleanupPausedName, "true") } : topic, await expect(log, after.Client)));
+                topic with { Config = topic.Config.With(TopicConfig.CleanupPausedName, "true") }, await expect(log, after.Client)));
         }
         await after.Client.WorkAsync(2);
         await after.WaitAsync(14);
