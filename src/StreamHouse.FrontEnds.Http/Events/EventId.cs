@@ -1,4 +1,5 @@
 using System.Globalization;
+using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Http.Requests;
 
