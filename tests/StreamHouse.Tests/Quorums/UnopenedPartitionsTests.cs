@@ -48,6 +48,21 @@ public sealed class UnopenedPartitionsTests
         founded.ShouldBe(0);
     }
 
+    [Fact]
+    public async Task Repaired_metadata_leaves_the_decision_to_an_operator_although_no_survivor_has_records()
+    {
+        int founded = 0;
+        IReplicaStore store = Stub.Of<IReplicaStore>(() => Task.FromResult(++founded > 0));
+        IPeerCalls peers = Stub.Of<IPeerCalls>(() => Task.FromResult("""{"Lags":[],"Logs":[]}"""u8.ToArray()));
+        UnopenedPartitions unopened = new(store, new(null, peers, _ => []), () => Task.CompletedTask, NullLogger.Instance, new());
+        PaperFleet fleet = new PaperFleet(3).Replicate([1, 8, 9], 0);
+        fleet.Rows[0] = fleet.Rows[0] with { Verdicts = [] };
+
+        (await unopened.TryRefoundAsync(fleet.View, default)).ShouldBeTrue();
+
+        founded.ShouldBe(0);
+    }
+
 #pragma warning disable CA1852 // The proxy derives from it.
     internal class Stub : DispatchProxy
     {

@@ -69,8 +69,8 @@ internal static class MovePlan
 
         bool HasMajority(ReplicaSet replicas) => replicas.Founders.Count(key => IsLost(key.Holder)) * 2 < replicas.Founders.Count;
 
-        // The other founders must run, so that they can tell what their logs have.
-        bool CannotOpen(Lease row) => row is { Term: 0, Replicas: { SalvagedGroup: null } replicas } && !HasMajority(replicas)
+        // The other founders must run, so that they can tell what their logs have. Verdicts mark a repaired row, which may lack a lease.
+        bool CannotOpen(Lease row) => row is { Term: 0, Verdicts: null, Replicas: { SalvagedGroup: null } replicas } && !HasMajority(replicas)
             && replicas.Founders.All(key => IsLost(key.Holder) || view.FindServerOf(key.Holder) is not null);
     }
 
