@@ -68,7 +68,7 @@ public sealed partial class SqlMetadataStore
 
     /// <inheritdoc/>
     public Task FinishBranchAsync(TopicDescription topic, TopicId? replaced, IReadOnlyList<ReplicaSet>? replicas, CancellationToken ct) =>
-        _sql.WriteAsync(s => BranchSql.Finish(s, topic, replaced, replicas), ct);
+        EndTransactionsAsync(s => BranchSql.Finish(s, topic, replaced, replicas), ct);
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<string>> ListBranchesAsync(TopicId topic, CancellationToken ct) =>
