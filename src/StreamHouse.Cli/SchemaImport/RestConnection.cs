@@ -24,6 +24,7 @@ internal sealed class RestConnection : IDisposable
         SocketsHttpHandler handler = new()
         {
             AllowAutoRedirect = false,
+            UseProxy = !url.IsLoopback,
             SslOptions = { ClientCertificateContext = tls.Own, CertificateChainPolicy = tls.CreatePolicy() },
         };
         _http = new HttpClient(handler)

@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using StreamHouse.Cli.Shell;
 using StreamHouse.IntegrationTests.Support;
@@ -122,6 +124,24 @@ public sealed class StreamctlProcessTests
 
         (await process.StandardError.ReadToEndAsync()).ShouldContain("the records were released");
         (await CliRun.RunAsync(server.Grpc, "queue", "receive", "t", "q")).Output.ShouldEndWith("job\n");
+    }
+
+    // A proxy may be on another machine, and would get the login in clear text.
+    [Fact]
+    public async Task Import_from_a_registry_on_this_machine_uses_no_proxy()
+    {
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
+        using TcpListener proxy = new(IPAddress.Loopback, 0);
+        proxy.Start();
+        using Process process = Start(
+            $"exec env -u no_proxy -u NO_PROXY http_proxy=http://{proxy.LocalEndpoint} "
+            + $"'{CliRun.Executable}' --addr {server.Grpc.Authority} schema import --from {server.Http} --dry-run");
+
+        await Eventually.TrueAsync(() => process.HasExited || proxy.Pending());
+
+        process.Kill();
+        proxy.Pending().ShouldBeFalse();
+        process.ExitCode.ShouldBe(ExitCode.Success);
     }
 
     private static Process Start(string script) => Process.Start(new ProcessStartInfo("bash", ["-c", script])
