@@ -63,6 +63,7 @@ internal sealed class LocalClusterFolder : IDisposable
         {
             throw new CommandException(ExitCode.Usage, $"'{root}' is not empty, and has no local cluster.", "Pass a new folder with --dir.");
         }
+        PrivateFiles.TryRestrict(root);
         return new(root, isMissing);
     }
 

@@ -17,7 +17,8 @@ internal sealed class DataFolder : IDisposable
     private const int StaleHandle = 116;
     private const int HostDown = 112;
 
-    private static readonly string[] OwnEntries = ["metadata.db*", "audit.jsonl*", "wal", "objects", "raft", "replicas", "parked", "node.json"];
+    private static readonly string[] OwnEntries =
+        ["metadata.db*", "audit.jsonl*", "wal", "objects", "raft", "replicas", "parked", "node.json", "before-recovery"];
 
     private readonly FolderLock _lock;
 

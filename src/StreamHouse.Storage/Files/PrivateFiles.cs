@@ -1,7 +1,7 @@
 namespace StreamHouse.Storage.Files;
 
 /// <summary>Keeps other users of the machine from stored records and keys. On Windows, files inherit the rights of their folder instead.</summary>
-internal static class PrivateFiles
+public static class PrivateFiles
 {
     private const UnixFileMode Owner = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 

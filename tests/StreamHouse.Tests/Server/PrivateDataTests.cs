@@ -1,4 +1,5 @@
 using System.Runtime.Versioning;
+using StreamHouse.Cli.LocalClusters;
 using StreamHouse.Storage.Objects;
 using StreamHouse.Tests.Sites;
 
@@ -31,7 +32,8 @@ public sealed class PrivateDataTests : IDisposable
     {
         await RunServerAsync(_root);
         string foreign = Directory.CreateDirectory(Path.Combine(_root, "foreign")).FullName;
-        string[] own = [Path.Combine(_root, "wal"), Path.Combine(_root, "objects"), Path.Combine(_root, "metadata.db")];
+        string aside = Directory.CreateDirectory(Path.Combine(_root, "before-recovery")).FullName;
+        string[] own = [Path.Combine(_root, "wal"), Path.Combine(_root, "objects"), Path.Combine(_root, "metadata.db"), aside];
         Array.ForEach([foreign, .. own], path => File.SetUnixFileMode(path, Public));
         File.SetUnixFileMode(_root, Public | UnixFileMode.StickyBit);
 
@@ -53,6 +55,17 @@ public sealed class PrivateDataTests : IDisposable
 
         Directory.GetDirectories(_root).Select(File.GetUnixFileMode).ShouldAllBe(mode => mode == Private);
         File.GetUnixFileMode(_root).ShouldBe(Public);
+    }
+
+    // A node's log can have the password that --create-admin prints.
+    [Fact]
+    public void The_folder_of_a_local_cluster_is_closed()
+    {
+        File.SetUnixFileMode(_root, Public);
+
+        LocalClusterFolder.OpenOrCreate(_root).Dispose();
+
+        File.GetUnixFileMode(_root).ShouldBe(Private);
     }
 
     private static async Task RunServerAsync(string folder) => await (await TestSite.Quiet.In(folder).StartEmbeddedAsync()).DisposeAsync();
