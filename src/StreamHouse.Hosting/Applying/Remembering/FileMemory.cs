@@ -74,7 +74,8 @@ internal sealed class FileMemory(AccessControl access, AppliedFile blank, string
     {
         FileStart start = new(nodeId, version);
         return ChangeAsync(
-            (rules, changes, stored) => StartHistory.Succeed(StartHistory.Note(TakeOverRenamed(rules, changes, stored, nodeId), start), start, running),
+            (rules, changes, stored) =>
+                StartHistory.Succeed(StartHistory.Note(TakeOverRenamed(rules, changes, stored, nodeId), start), start, running),
             ct);
     }
 
