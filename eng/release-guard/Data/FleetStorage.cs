@@ -22,9 +22,9 @@ public sealed class FleetStorage(string databaseUrl, string endpoint, string buc
     public Task<RunningServer> StartAsync(Programs programs, Features features, string dataFolder, IEnumerable<string> settings) =>
         RunningServer.StartAsync(programs, features, dataFolder, [.. Settings, .. settings]);
 
-    /// <summary>Lets streamctl prove that the newest checkpoint in the bucket can be restored.</summary>
+    /// <summary>Lets streamctl prove that the newest checkpoint in the bucket can be restored. Up to 0.6.0, those have no users.</summary>
     public Task<CommandResult> DrillAsync(Programs programs) => programs.Streamctl(
-        ["cluster", "drill", "--from", $"s3://{bucket}"], "",
+        ["cluster", "drill", "--from", $"s3://{bucket}", "--without-users"], "",
         new Dictionary<string, string>
         {
             ["AWS_ENDPOINT_URL"] = endpoint, ["AWS_ALLOW_HTTP"] = "true", ["AWS_ACCESS_KEY_ID"] = KeyId, ["AWS_SECRET_ACCESS_KEY"] = Key,
