@@ -4,6 +4,7 @@ namespace StreamHouse.FrontEnds.Http.Consume;
 
 /// <summary>Response of a read, for the OpenAPI document. <see cref="RecordJson"/> writes the response without these objects.</summary>
 /// <param name="Topic">The topic.</param>
+/// <param name="TopicId">The topic's id. Pass it with the next offset, which means nothing in a later topic of this name.</param>
 /// <param name="Partition">The partition.</param>
 /// <param name="Records">The records, in offset order.</param>
 /// <param name="NextOffset">The next offset to read.</param>
@@ -12,7 +13,7 @@ namespace StreamHouse.FrontEnds.Http.Consume;
 /// <param name="LogStartOffset">The first readable offset.</param>
 /// <param name="Consistency">The level that the read reached: <c>eventual</c>, <c>strong</c> or <c>linearizable</c>.</param>
 internal sealed record FetchAnswer(
-    string Topic, int Partition, IReadOnlyList<ConsumedRecord> Records, long NextOffset, long HighWatermark, long LastStableOffset,
+    string Topic, Guid TopicId, int Partition, IReadOnlyList<ConsumedRecord> Records, long NextOffset, long HighWatermark, long LastStableOffset,
     long LogStartOffset, string Consistency);
 
 /// <summary>A record in the response of a read.</summary>

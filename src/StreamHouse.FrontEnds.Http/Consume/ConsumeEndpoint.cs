@@ -37,7 +37,7 @@ internal sealed class ConsumeEndpoint(
 
     private static async Task HandleAsync(
         string topic, int partition, long? offset, string? timestamp, string? from, int? limit, int? maxBytes, string? wait, string? encoding,
-        string? keyEncoding, string? consistency, HttpContext context, ConsumeEndpoint endpoint)
+        string? keyEncoding, string? consistency, Guid? topicId, HttpContext context, ConsumeEndpoint endpoint)
     {
         StartPosition start = StartPosition.Parse(offset, timestamp, from, OffsetQuery.Earliest)
             with { Consistency = Arguments.Consistency(nameof(consistency), consistency) };
@@ -46,19 +46,20 @@ internal sealed class ConsumeEndpoint(
         int limitWanted = Arguments.InRange(nameof(limit), limit, LimitDefault, 1, options.FetchRecordsMax);
         int bytesWanted = Arguments.InRange(nameof(maxBytes), maxBytes, BytesDefault, 1, options.FetchBytesMax);
         TimeSpan waitMax = Arguments.Duration(nameof(wait), wait, options.FetchWaitMax);
-        await endpoint.ConsumeAsync(context, topic, partition, start, limitWanted, bytesWanted, waitMax, encodings);
+        await endpoint.ConsumeAsync(context, topic, topicId, partition, start, limitWanted, bytesWanted, waitMax, encodings);
     }
 
     private HttpApiOptions Options => options;
 
     private async Task ConsumeAsync(
-        HttpContext context, string topic, int partitionNumber, StartPosition start, int limit, int bytesMax, TimeSpan wait, FieldEncodings encodings)
+        HttpContext context, string topic, Guid? topicId, int partitionNumber, StartPosition start, int limit, int bytesMax, TimeSpan wait,
+        FieldEncodings encodings)
     {
         long arrivedAt = clock.GetTimestamp();
         BrokerErrorCode code = BrokerErrorCode.Internal;
         try
         {
-            TopicPartition partition = broker.RequirePartition(topic, partitionNumber);
+            TopicPartition partition = broker.RequirePartition(topic, partitionNumber, topicId);
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, lifetime.ApplicationStopping);
             long offset = await start.FindAsync(broker, partition, ending.Token);
             Caller caller = context.Caller();
@@ -131,6 +132,7 @@ internal sealed class ConsumeEndpoint(
         RawSink sink = new(response, answer);
         long next = FetchedRecords.ReadInto(fetch, offset, reader, sink);
         response.Headers["Streamhouse-Next-Offset"] = next.ToString(CultureInfo.InvariantCulture);
+        response.Headers["Streamhouse-Topic-Id"] = fetch.Partition.Topic.Value.ToString();
         response.Headers["Streamhouse-Consistency"] = level;
         return (next, sink.Found);
     }
@@ -142,6 +144,7 @@ internal sealed class ConsumeEndpoint(
         using var reader = new RecordBatchReader(broker.Server.Limits.DecompressedBatchBytesMax);
         json.WriteStartObject();
         json.WriteString("topic"u8, topic);
+        json.WriteString("topicId"u8, fetch.Partition.Topic.Value);
         json.WriteNumber("partition"u8, fetch.Partition.Partition);
         json.WriteStartArray("records"u8);
         JsonSink sink = new(json, limit, options.FetchBytesMax, encodings);

@@ -67,6 +67,9 @@ internal sealed record CommitOffsets
 /// <summary>An offset to commit.</summary>
 internal sealed record OffsetToCommit
 {
+    /// <summary>The id of the topic that was read. A later topic of its name then refuses the offset.</summary>
+    public Guid? TopicId { get; init; }
+
     /// <summary>The topic.</summary>
     public required string Topic { get; init; }
 

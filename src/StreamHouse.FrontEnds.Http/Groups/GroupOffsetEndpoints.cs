@@ -46,7 +46,7 @@ internal static class GroupOffsetEndpoints
                 throw Arguments.Invalid($"'offsets[{index}].leaderEpoch' is {offset.LeaderEpoch}. It must be -1 or more.");
             }
             context.Caller().Demand(RightTo.CommitOffsetsOfTopic, offset.Topic);
-            TopicPartition partition = broker.RequirePartition(offset.Topic, offset.Partition);
+            TopicPartition partition = broker.RequirePartition(offset.Topic, offset.Partition, offset.TopicId);
             offsets.Add(new OffsetCommit(partition, offset.Offset, offset.LeaderEpoch ?? -1, offset.Metadata));
         }
         IReadOnlyList<BrokerErrorCode> codes = await context.Changes().CommitOffsetsAsync(group, member: null, offsets, context.RequestAborted);

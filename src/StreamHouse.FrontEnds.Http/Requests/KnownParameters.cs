@@ -49,11 +49,13 @@ internal static class KnownParameters
 
         public string Name => name;
 
-        public bool IsFromText => _type == typeof(string) || _type == typeof(int) || _type == typeof(long) || _type == typeof(bool);
+        public bool IsFromText =>
+            _type == typeof(string) || _type == typeof(int) || _type == typeof(long) || _type == typeof(bool) || _type == typeof(Guid);
 
         public bool Accepts(string value) =>
             _type == typeof(int) ? int.TryParse(value, CultureInfo.InvariantCulture, out _)
             : _type == typeof(long) ? long.TryParse(value, CultureInfo.InvariantCulture, out _)
+            : _type == typeof(Guid) ? Guid.TryParse(value, out _)
             : _type != typeof(bool) || bool.TryParse(value, out _);
     }
 }

@@ -42,4 +42,13 @@ internal static class TopicLookup
             : throw new BrokerException(
                 BrokerErrorCode.UnknownPartition,
                 $"Topic '{topic.Name}' has no partition {partition}. Its partitions are 0 to {topic.Partitions - 1}.");
+
+    /// <summary>Finds the partition of an offset, which may name the id of its topic.</summary>
+    /// <exception cref="BrokerException"><see cref="BrokerErrorCode.UnknownTopic"/>, also if another topic has the name now.</exception>
+    public static TopicPartition RequirePartition(this IBroker broker, string name, int partition, Guid? topicId)
+    {
+        TopicDescription topic = broker.RequireTopic(name);
+        return topicId is null || topicId == topic.Id.Value ? topic.RequirePartition(partition) : throw new BrokerException(
+            BrokerErrorCode.UnknownTopic, $"The offset belongs to an earlier topic '{name}', which was deleted. Read the new one from its start.");
+    }
 }

@@ -26,6 +26,23 @@ public sealed class ConsumeEndpointTests : HttpApiTest
     }
 
     [Fact]
+    public async Task The_position_in_a_deleted_topic_is_neither_read_nor_committed_in_the_next()
+    {
+        await ProduceAsync(2);
+        string id = (string)(await Server.GetAsync("/v1/topics/t/partitions/0/records")).Json["topicId"]!;
+        string next = $"/v1/topics/t/partitions/0/records?offset=2&topicId={id}";
+        Values(await Server.GetAsync(next)).ShouldBeEmpty();
+        await Server.SendAsync(HttpMethod.Delete, "/v1/topics/t");
+        await ProduceAsync(3);
+
+        Answer read = await Server.GetAsync(next);
+        Answer commit = await Server.SendAsync(
+            HttpMethod.Put, "/v1/groups/g/offsets", $$"""{"offsets":[{"topic":"t","topicId":"{{id}}","partition":0,"offset":2}]}""");
+
+        (read.Status, commit.Status).ShouldBe((HttpStatusCode.NotFound, HttpStatusCode.NotFound));
+    }
+
+    [Fact]
     public async Task Batches_cut_into_pieces_are_read_whole()
     {
         Broker.PieceBytesMax = 13;
