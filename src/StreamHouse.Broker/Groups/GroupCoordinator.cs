@@ -67,7 +67,11 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
     /// <summary>Decides which children of split topics a group may read. Without it, they all wait.</summary>
     public ChildJudge Judge
     {
-        init => (_reviews, _offsets.ReadTopicsAsync) = (_composeReviews(value), () => value.ReadTopicsAsync());
+        init
+        {
+            (_reviews, _offsets.ReadTopicsAsync) = (_composeReviews(value), () => value.ReadTopicsAsync());
+            Expiry.ReadLogsAsync = (partitions, ct) => value.Partitions.ReadAsync(partitions, ct);
+        }
     }
 
     /// <summary>Returns the queues, which are composed after the coordinator. Only share groups need them.</summary>

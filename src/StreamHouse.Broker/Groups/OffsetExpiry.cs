@@ -3,6 +3,7 @@ using StreamHouse.Broker.Clocks;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Groups;
@@ -23,6 +24,9 @@ internal sealed class OffsetExpiry(
 
     // Topics with old offsets that no member subscribed to at the last search. A consumer that is just restarting is back by the next search.
     private Dictionary<string, HashSet<TopicId>> _unreadByGroup = [];
+
+    /// <summary>Reads the state of partitions. Without it, no offset waits for unread records.</summary>
+    public Func<IReadOnlyList<TopicPartition>, CancellationToken, Task<IReadOnlyList<PartitionStatus>>>? ReadLogsAsync { get; set; }
 
     /// <summary>Runs until cancelled. A failed pass is repeated.</summary>
     public Task RunAsync(CancellationToken ct) =>
@@ -72,12 +76,29 @@ internal sealed class OffsetExpiry(
         {
             return 0;
         }
-        foreach (GroupOffset offset in await store.FetchOffsetsAsync(stored.Group, ct))
+        IReadOnlyList<GroupOffset> offsets = await store.FetchOffsetsAsync(stored.Group, ct);
+        foreach (GroupOffset offset in offsets)
         {
             TimeSpan own = LifetimeIn(offset.Partition.Topic);
             lifetime = own > lifetime ? own : lifetime;
         }
+        if (lifetime < LifetimeMax && await HasUnreadAsync([.. offsets.Where(offset => now - offset.CommittedAt > lifetime)], ct))
+        {
+            lifetime = LifetimeMax;
+        }
         return await store.ExpireAsync(stored.Group, now - lifetime, ct);
+    }
+
+    // Records that came after a group had stopped outlive its offsets. The group would skip them, although its offsets are still valid.
+    private async Task<bool> HasUnreadAsync(List<GroupOffset> offsets, CancellationToken ct)
+    {
+        offsets.RemoveAll(offset => !(offset.Partition.Partition < findTopic(offset.Partition.Topic)?.Partitions));
+        if (offsets.Count == 0 || ReadLogsAsync is null || options.OffsetsRetention < GroupOptions.OffsetsRetentionDefault)
+        {
+            return false;
+        }
+        IReadOnlyList<PartitionStatus> logs = await ReadLogsAsync(offsets.ConvertAll(offset => offset.Partition), ct);
+        return offsets.Zip(logs).Any(pair => pair.Second.LogStartOffset <= pair.First.Offset && pair.First.Offset < pair.Second.HighWatermark);
     }
 
     /// <summary>

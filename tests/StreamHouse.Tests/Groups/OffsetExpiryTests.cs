@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Groups;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Tests.Groups;
@@ -39,6 +40,25 @@ public sealed class OffsetExpiryTests
         TopicDescription topic = rig.AddTopic("t") with { Config = TopicConfig.Default.With(name, value) };
         rig.Topics.Put(topic);
         await rig.CommitAsync(null, topic);
+
+        await PassAsync(rig, TimeSpan.FromDays(days - 0.1));
+        (await OffsetsAsync(rig)).ShouldBe(1);
+        await PassAsync(rig, TimeSpan.FromDays(0.2));
+
+        (await OffsetsAsync(rig)).ShouldBe(0);
+    }
+
+    [Theory]
+    [InlineData(0, 2, 365)]
+    [InlineData(1, 2, 365)]
+    [InlineData(0, 1, 7)]
+    [InlineData(2, 3, 7)]
+    public async Task Offsets_stay_while_unread_records_wait_at_them(long logStart, long end, int days)
+    {
+        await using GroupRig rig = new(Options);
+        rig.Coordinator.Expiry.ReadLogsAsync = (partitions, _) =>
+            Task.FromResult<IReadOnlyList<PartitionStatus>>([new(partitions[0], 1, logStart, end, end, end, 0, Online: true)]);
+        await rig.CommitAsync(null, rig.AddTopic("t"), offset: 1);
 
         await PassAsync(rig, TimeSpan.FromDays(days - 0.1));
         (await OffsetsAsync(rig)).ShouldBe(1);
