@@ -31,7 +31,8 @@ internal sealed class QueueParts : IAsyncDisposable
         Expiry = new QueueExpiry(queues, reader);
         Leader = new QueueLeader(services, queues, committer, reader, parts.Led, core.Buffers);
         QueueRoutes routes = new(services, queues, Leader, core.Leadership, ports.PeerCalls);
-        DeadLetters letters = new(services, routes, reader, new LetterTopics(services, parts.Topics), ports.LetterMasks, _cluster);
+        LetterTopics letterTopics = new(services, parts.Topics, parts.Partitions);
+        DeadLetters letters = new(services, routes, reader, letterTopics, ports.LetterMasks, _cluster);
         Keeper = new QueueKeeper(services, queues, reader.Decoded, gauges);
         queues.HasRejected += letters.Start;
         queues.Loaded += letters.Start;

@@ -3,6 +3,7 @@ using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Recovery;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Queues;
 using StreamHouse.Services.Security;
@@ -37,6 +38,51 @@ public sealed class QueueDefaultTests
         letters.Config.RetentionMs.ShouldBe(-1);
         letters.Config["message.timestamp.after.max.ms"].ShouldBe($"{long.MaxValue}");
         (await ReadSettingsAsync(q)).Count.ShouldBe(0);
+    });
+
+    // A Kafka client creates the topic when it subscribes to it before the first letter.
+    [Theory]
+    [InlineData("segment.ms", "60000", -1)]
+    [InlineData("retention.ms", "60000", 60_000)]
+    public void Letters_go_to_the_own_topic_that_somebody_has_created_early(string name, string value, long retentionMs) => Run(async q =>
+    {
+        await q.Engine.CreateTopicAsync("g.dead-letters", config: (name, value));
+        await CreateAsync(q);
+        (await q.DescribeAsync()).Warnings.ShouldBeEmpty();
+        await q.SendAsync("a");
+
+        await q.SettleAsync(Reject, await q.ExpectAsync("a"));
+
+        await q.UntilAsync(new() { Dead = 1 });
+        TopicDescription letters = q.Engine.Broker.Topics.Find("g.dead-letters")!;
+        (await q.Engine.ReadAllAsync(letters)).ShouldBe(["0:a"]);
+        letters.Config.RetentionMs.ShouldBe(retentionMs);
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Letters_wait_if_the_own_topic_has_other_records_or_refuses_them(bool hasRecords) => Run(async q =>
+    {
+        TopicDescription letters = await q.Engine.CreateTopicAsync("g.dead-letters");
+        await (hasRecords
+            ? q.Engine.Append(letters, OneRecord())
+            : q.ConfigureAsync(letters.Name, QueueRules.TakesDeadLettersName, "false"));
+        await CreateAsync(q);
+        await q.SendAsync("a");
+
+        await q.SettleAsync(Reject, await q.ExpectAsync("a"));
+
+        await OneThread.PassAsync(10_000);
+        (await q.DescribeAsync()).Counts.ShouldBe(new() { Rejected = 1 });
+        (await q.DescribeAsync()).Warnings.ShouldHaveSingleItem().ShouldContain(QueueRules.TakesDeadLettersName);
+
+        static byte[] OneRecord()
+        {
+            using RecordBatchBuilder batch = new();
+            batch.Add(0, "k"u8, "v"u8);
+            return batch.Build(new()).ToArray();
+        }
     });
 
     [Fact]

@@ -38,11 +38,13 @@ internal sealed record StoredQueue(string Group, TopicDescription Topic, IReadOn
                 + "Finish the open ones, or raise Queues:StateBytesMax.");
         }
         string letters = services.RulesOf(Group).DeadLetters;
+        TopicDescription? target = services.Topics.Find(letters);
+        bool mayBeTakenOver = LetterTopics.MayTakeOver(Group, target) && Rows.All(row => row.Counts.Rejected == 0);
         if (letters == Topic.Name && letters != QueueDefaults.DeadLettersOf(Group))
         {
             warnings.Add($"Topic '{letters}' cannot take its own dead letters, so this queue writes none.");
         }
-        else if (letters.Length > 0 && LetterTopics.FindObstacle(Group, letters, services.Topics.Find(letters)) is { } obstacle)
+        else if (letters.Length > 0 && !mayBeTakenOver && LetterTopics.FindObstacle(Group, letters, target) is { } obstacle)
         {
             warnings.Add($"Rejected records must wait for their dead letters. {obstacle}");
         }
