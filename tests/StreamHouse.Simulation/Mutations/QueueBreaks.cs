@@ -44,7 +44,7 @@ internal static class QueueBreaks
             "Flatten(Queues.Values.Select(queue => queue.Partitions)).ToList()"),
         new(LastDeliveryInBatch, "PartitionTake", "deliveriesLeft == 1", "false"),
         new(PassWaitingRecord, "KeyLines", "IsBlocked = «hasOlder»", "hasOlder && At(line.Head) is not { State: RangeState.Ready, Time: > 0 }"),
-        new(ReleaseOnDisconnect, "Settling", "!state.Rules.IsOrdered", "true"),
+        new(ReleaseOnDisconnect, "Settling", "!isOrderly && state.Rules.IsOrdered", "false"),
         new(OrderWithoutHashes, "QueueState", "Pages.RecordsOf(RangeKind.Unhashed) == 0", "true"),
         new(TrustWallClock, "QueueServices", "_clock.ReadWithoutJump()", "Clock.GetUtcNow()"),
         new(DeadBeforeLetter, "DeadLetters", "«»await routes.AskLeaderAsync(", "Bury(queue, letters);"),

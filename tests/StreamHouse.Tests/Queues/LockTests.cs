@@ -77,6 +77,24 @@ public sealed class LockTests
     });
 
     [Theory]
+    [InlineData("none")]
+    [InlineData("key")]
+    public void Crash_kills_no_job_that_was_fetched_ahead(string order) => QueueRig.Run($"streamhouse.order={order}", async q =>
+    {
+        await q.SetAsync("share.delivery.count.limit=2");
+        await q.SendAsync("poison healthy");
+        await q.SettleAsync(Release, await q.ExpectAsync("poison healthy"));
+        TakeRequest member = q.Request();
+        (await q.TakeAsync(member)).ShouldHaveSingleItem().Value.ShouldBe("poison");
+        (await q.TakeAsync(member)).ShouldHaveSingleItem().Value.ShouldBe("healthy");
+
+        await q.Queues.SettleAsync("g", [new(new(q.Topic.Id, 0), member.Terms.Holder, SettlementKind.Disconnected, [])], Ct);
+
+        await q.SettleAsync(Accept, await q.ExpectAsync("healthy#2", waitMs: 31_000));
+        await q.UntilAsync(new() { Dead = 1 });
+    });
+
+    [Theory]
     [InlineData(SettlementKind.Closed, "a#2")]
     [InlineData(SettlementKind.Disconnected, "")]
     public void Only_a_broken_session_backs_off(SettlementKind end, string next) => QueueRig.Run("streamhouse.retry.backoff.ms=5000", async q =>

@@ -7,18 +7,14 @@ namespace StreamHouse.Broker.Queues.State;
 /// <summary>Checks the acknowledgements of a worker, and applies all of them or none.</summary>
 internal static class Settling
 {
-    /// <summary>How often a close may return a last delivery. A worker can also close because of the record, and that must end.</summary>
+    /// <summary>How often a session's end may return a last delivery. A worker can also close because of the record, and that must end.</summary>
     public const int SparingsMax = 50;
 
     public static BrokerErrorCode Settle(this QueueState state, Settlement settlement)
     {
         if (settlement.Kind is SettlementKind.Closed or SettlementKind.Disconnected)
         {
-            // A consumer without a connection may still work, so with key order its records wait for their locks.
-            if (settlement.Kind == SettlementKind.Closed || !state.Rules.IsOrdered)
-            {
-                EndSession(state, settlement);
-            }
+            EndSession(state, settlement);
             return BrokerErrorCode.None;
         }
         IReadOnlyList<Acknowledgement> acks = settlement.Acknowledgements;
@@ -45,25 +41,48 @@ internal static class Settling
         : range.Holder == settlement.Holder;
 
     // Clients fetch ahead, so after an orderly close a record has not failed. No backoff begins, and a last delivery is not used up.
+    // After a crash, a last delivery is used up only if it was the session's oldest record.
     private static void EndSession(QueueState state, Settlement settlement)
     {
         bool isOrderly = settlement.Kind == SettlementKind.Closed;
+        long oldest = isOrderly ? -1 : FindOldest(state, settlement);
         foreach (QueueRange range in state.Pages.All(RangeKind.Held))
         {
-            if (!IsHolder(settlement, range))
+            if (IsHolder(settlement, range) && range.Deliveries >= state.Rules.DeliveryLimit && range.Sparings < SparingsMax
+                && range.Within(range.First == oldest ? oldest + 1 : range.First, range.End) is { Count: > 0 } spared)
             {
-                continue;
-            }
-            state.Tally.Add(QueueEvent.Released, range.Count);
-            if (isOrderly && range.Deliveries >= state.Rules.DeliveryLimit && range.Sparings < SparingsMax)
-            {
-                state.Return(range with { Sparings = (byte)(range.Sparings + 1) }, state.Rules.DeliveryLimit - 1);
-            }
-            else
-            {
-                state.Release(range, isOrderly ? 0 : state.Rules.BackoffAfter(range.Deliveries));
+                state.Pages.Put(spared with { Deliveries = (byte)(state.Rules.DeliveryLimit - 1), Sparings = (byte)(range.Sparings + 1) });
             }
         }
+
+        // A consumer without a connection may still work, so with key order its records wait for their locks.
+        if (!isOrderly && state.Rules.IsOrdered)
+        {
+            return;
+        }
+        foreach (QueueRange range in state.Pages.All(RangeKind.Held))
+        {
+            if (IsHolder(settlement, range))
+            {
+                // A spared record comes first next time, so that it dies if it has caused the crash.
+                state.Tally.Add(QueueEvent.Released, range.Count);
+                state.Release(range, isOrderly || range.Sparings > 0 ? 0 : state.Rules.BackoffAfter(range.Deliveries));
+            }
+        }
+    }
+
+    // Returns the first offset of the range whose lock began first.
+    private static long FindOldest(QueueState state, Settlement settlement)
+    {
+        (long offset, long lockedAt) = (-1, long.MaxValue);
+        foreach (QueueRange range in state.Pages.All(RangeKind.Held))
+        {
+            if (IsHolder(settlement, range) && range.Time - range.LockMs < lockedAt)
+            {
+                (offset, lockedAt) = (range.First, range.Time - range.LockMs);
+            }
+        }
+        return offset;
     }
 
     private static BrokerErrorCode Check(QueueState state, Settlement settlement, in Acknowledgement ack, long start)
