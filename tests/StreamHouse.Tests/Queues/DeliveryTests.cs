@@ -105,6 +105,54 @@ public sealed class DeliveryTests
         }
     });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Scheduled_record_keeps_its_place_by_time_while_no_worker_runs(bool wasReached) => QueueRig.Run("streamhouse.order=key", async q =>
+    {
+        await q.SetAsync("streamhouse.delay.max.ms=60000");
+        await q.SendAsync($"a-late@{q.NowMs + 20_000} a-timeout@{q.NowMs + 5000}");
+        if (wasReached)
+        {
+            await q.ExpectAsync("");
+        }
+        await q.SendAsync("a-payment");
+        await OneThread.PassAsync(10_000);
+        await q.SendAsync("a-refund");
+        await OneThread.PassAsync(20_000);
+
+        foreach (string next in (string[])["a-payment", "a-timeout", "a-refund", "a-late"])
+        {
+            await q.SettleAsync(Accept, await q.ExpectAsync(next));
+            await q.Engine.RestartAsync();
+        }
+    });
+
+    [Fact]
+    public void Records_that_are_due_together_keep_the_order_of_their_times_through_a_restart() => QueueRig.Run("streamhouse.order=key", async q =>
+    {
+        await q.SetAsync("streamhouse.delay.max.ms=60000");
+        await q.SendAsync($"a3@{q.NowMs + 3000} a2@{q.NowMs + 2000} a1@{q.NowMs + 1000}");
+        await OneThread.PassAsync(4000);
+
+        foreach (string next in (string[])["a1", "a2", "a3"])
+        {
+            await q.SettleAsync(Accept, await q.ExpectAsync(next));
+            await q.Engine.RestartAsync();
+        }
+    });
+
+    [Fact]
+    public void Overdue_record_with_a_key_comes_in_the_first_take() => QueueRig.Run("streamhouse.order=key", async q =>
+    {
+        await q.SetAsync("streamhouse.delay.max.ms=60000");
+        await q.SendAsync($"a@{q.NowMs + 1000}");
+        await q.SendAsync($"b@{q.NowMs + 50_000}");
+        await OneThread.PassAsync(2000);
+
+        await q.ExpectAsync("a");
+    });
+
     [Fact]
     public void Order_that_is_switched_on_covers_the_open_records() => QueueRig.Run("", async q =>
     {

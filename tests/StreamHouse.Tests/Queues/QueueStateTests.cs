@@ -74,7 +74,7 @@ public sealed class QueueStateTests
         StoredPage page = state.TakeChanges(new(Wall: 1050, Monotonic: 50)).ShouldHaveSingleItem();
 
         Convert.ToHexString(page.Ranges).ShouldBe(
-            "5102" + "0A00020205807D02D48C01" + "110002000102030405060708000008" + "AC0002000000" + "09000200000100");
+            "5102" + "0A00020205807D02D48C01" + "11000200010203040506070800008040" + "AC0002000000" + "09000200000100");
         (LockEndAt(wall: 4002), LockEndAt(wall: 60_000), LockEndAt(wall: 0)).ShouldBe((5000, 2000, 8000));
         Should.Throw<BrokerException>(() => new QueueState(Empty, [new(0, page.Ranges[..^1])], Rules, default));
 
@@ -115,6 +115,8 @@ public sealed class QueueStateTests
     {
         /// <summary>The cursor at which it has joined its key's line, if that was after its admission.</summary>
         public long? JoinedAt { get; init; }
+
+        public long JoinedTurn { get; init; }
 
         /// <summary>Its position in its key's line. Null while it is scheduled, or without key order.</summary>
         public long? Turn { get; init; }
@@ -210,13 +212,14 @@ public sealed class QueueStateTests
             (int, Entry)[] due = [.. _entries.Index().Where(one => _hasLines && one.Item is { IsOpen: true, Turn: null } && !IsScheduled(one.Item))];
             foreach ((int offset, Entry e) in due.OrderBy(one => one.Item2.Time))
             {
-                _entries[offset] = e with { Turn = ++_turns, JoinedAt = _entries.Count };
+                _entries[offset] = e with { Turn = ++_turns, JoinedAt = _entries.Count, JoinedTurn = _turns };
             }
         }
 
         private void BuildLines()
         {
-            foreach ((int offset, Entry e) in _entries.Index().OrderBy(one => (2 * one.Item.JoinedAt) ?? (2L * one.Index) + 1).ToList())
+            foreach ((int offset, Entry e) in _entries.Index()
+                .OrderBy(one => (2 * one.Item.JoinedAt) ?? (2L * one.Index) + 1).ThenBy(one => one.Item.JoinedTurn).ToList())
             {
                 _entries[offset] = e with { Turn = IsScheduled(e) ? null : ++_turns };
             }

@@ -89,7 +89,7 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
                 }
             }
             queue.Sweep = _sweepEnd > 0 ? new(_sweptTo, _sweepEnd) : default;
-            room.HasPaused |= _passed >= PassedMax;
+            room.HasPaused |= _passed >= PassedMax || HasLeftDue();
             return _batches.ToResult(queue.Writer.Partition, LockTime);
         }
         catch (BrokerException e)
@@ -109,6 +109,19 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
         {
             _isFresh = true;
             queue.Refresh();
+        }
+    }
+
+    // The cursor's move can let a scheduled record join whose batch this take has passed.
+    private bool HasLeftDue()
+    {
+        if (!_rules.IsOrdered || !_batches.IsEmpty || _passed == 0)
+        {
+            return false;
+        }
+        using (queue.Enter())
+        {
+            return queue.HasDue(0, _at);
         }
     }
 
@@ -226,6 +239,10 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
             long cursor = _state.Cursor;
             _state.Skip(_at, isHidden ? view.NextOffset : view.BaseOffset);
             Admit(view, needsRecords, decoded);
+            if (_state.IsOrdered)
+            {
+                _state.JoinDue();
+            }
             _passed += _state.Cursor - cursor;
             taken = Hold(Math.Max(_at, view.BaseOffset), view.NextOffset);
             _isDone |= _state.Cursor < view.NextOffset || _state.FreeLocks <= 0;

@@ -106,9 +106,10 @@ internal sealed partial class QueuePartition
             State.EndSchedules();
         }
         _hadSchedules = State.Rules.DelayMaxMs > 0;
+        _visibleEnd = State.Rules.Isolation == IsolationLevel.ReadCommitted ? log.LastStableOffset : log.HighWatermark;
+        State.ReachableEnd = State.IsOrdered && IsFull ? 0 : _visibleEnd;
         State.Advance(_services.Now);
         State.ExpireBelow(log.LogStartOffset, WritesExpired);
-        _visibleEnd = State.Rules.Isolation == IsolationLevel.ReadCommitted ? log.LastStableOffset : log.HighWatermark;
     }
 
     /// <summary>Whether records between two offsets wait for letters that should be stored soon.</summary>

@@ -28,7 +28,11 @@ internal static class RecordAdmission
             state.Skip(state.Cursor, record.Offset);
             (long due, RejectCause? cause) = rules.DelayMaxMs > 0 && record.HeaderCount > 0 ? DueOf(record, rules.DelayMaxMs) : (0, null);
             ulong key = cause is not null ? QueueRange.NoKey : rules.IsOrdered ? KeyOf(record) : QueueRange.UnknownKey;
-            state.Admit(record.Offset + 1, key, due, cause);
+            if (state.IsOrdered)
+            {
+                state.JoinDue(record.Timestamp);
+            }
+            state.Admit(record.Offset + 1, key, due, cause, record.Timestamp);
         }
         state.Skip(state.Cursor, batch.End);
     }

@@ -4,11 +4,13 @@ namespace StreamHouse.Broker.Queues.State;
 
 /// <summary>
 /// The open records of each key, oldest first. Only the oldest is not blocked, and only while no record of its key is held. A scheduled record
-/// joins the end of its line when it is due.
+/// joins its line behind the records that were sent before its time. Its place is the cursor of that moment times <see cref="Ranks"/>, plus its
+/// rank among the records of its key that joined there.
 /// </summary>
 internal sealed class KeyLines
 {
-    private const int LineBytes = 96;
+    private const int LineBytes = 104;
+    private const int Ranks = 1024;
 
     private readonly Dictionary<ulong, Line> _lines = [];
     private readonly QueuePages _pages;
@@ -39,6 +41,9 @@ internal sealed class KeyLines
         }
     }
 
+    /// <summary>The offsets of the scheduled records that are due, and have not joined yet.</summary>
+    public PriorityQueue<long, (long Due, long Offset)> Due { get; } = new();
+
     public long Bytes => ((long)_lines.Count * LineBytes) + ((long)_pages.RangesOf(RangeKind.Open) * sizeof(long));
 
     /// <summary>Puts a record at the end of its line. Returns it, blocked unless it is the first.</summary>
@@ -46,6 +51,7 @@ internal sealed class KeyLines
     {
         ref Line line = ref CollectionsMarshal.GetValueRefOrAddDefault(_lines, range.Key, out bool hasOlder);
         line.Held += range.State == RangeState.Held ? 1 : 0;
+        line.LastPlace = range.JoinedAt != 0 ? range.JoinedAt : line.LastPlace;
         if (hasOlder)
         {
             (line.Behind ??= new Queue<long>()).Enqueue(range.First);
@@ -57,15 +63,21 @@ internal sealed class KeyLines
         return range with { IsBlocked = hasOlder };
     }
 
-    /// <summary>Lines up scheduled records that have become due, in the order of their times. It clears the list.</summary>
-    public void Join(List<QueueRange> scheduled, long cursor)
+    /// <summary>Lines up the records of <see cref="Due"/> whose times are at most this one.</summary>
+    public void Join(long time, long cursor)
     {
-        scheduled.Sort(static (one, other) => (one.Time, one.First).CompareTo((other.Time, other.First)));
-        foreach (QueueRange range in scheduled)
+        while (Due.TryPeek(out long offset, out (long Due, long) next) && next.Due <= time)
         {
-            _pages.Put(Enter(range with { Time = 0, JoinedAt = cursor }));
+            Due.Dequeue();
+
+            // It may have expired meanwhile.
+            if (At(offset) is { IsScheduled: true, IsBlocked: true } range)
+            {
+                long last = _lines.GetValueOrDefault(range.Key).LastPlace;
+                long rank = last / Ranks == cursor ? Math.Min((last % Ranks) + 1, Ranks - 1) : 0;
+                _pages.Put(Enter(range with { Time = 0, JoinedAt = (cursor * Ranks) + rank }));
+            }
         }
-        scheduled.Clear();
     }
 
     /// <summary>Follows a change that the pages already have.</summary>
@@ -88,7 +100,7 @@ internal sealed class KeyLines
 
     private void EnterJoined(PriorityQueue<QueueRange, (long JoinedAt, long Offset)> joined, long offset)
     {
-        while (joined.TryPeek(out QueueRange next, out _) && next.JoinedAt <= offset)
+        while (joined.TryPeek(out QueueRange next, out _) && next.JoinedAt / Ranks <= offset)
         {
             _pages.Put(Enter(joined.Dequeue()), isChange: false);
         }
@@ -108,6 +120,7 @@ internal sealed class KeyLines
     private struct Line
     {
         public long Head;
+        public long LastPlace;
         public int Held;
         public Queue<long>? Behind;
     }

@@ -109,20 +109,25 @@ internal sealed class QueuePages(FailureLatch latch)
 
     /// <summary>Marks the ranges whose time has come as due. Their rows need no change.</summary>
     /// <param name="wall">The time.</param>
-    /// <param name="scheduled">Gets the scheduled ones that have a key, as they were.</param>
-    public void MarkDue(long wall, List<QueueRange>? scheduled)
+    /// <param name="scheduled">Gets the scheduled ones that have a key. They keep their times, and are blocked.</param>
+    public void MarkDue(long wall, PriorityQueue<long, (long Due, long Offset)>? scheduled)
     {
         while (Next.Wall <= wall)
         {
             QueuePage page = _pages[_dues.Min.Page];
             foreach (ref QueueRange range in page.Span)
             {
-                if (range.State == RangeState.Ready && range.Time != 0 && range.Time <= wall)
+                if (DueOf(range) > wall)
                 {
-                    if (range is { IsScheduled: true, HasKey: true })
-                    {
-                        scheduled?.Add(range);
-                    }
+                    continue;
+                }
+                if (scheduled is not null && range is { IsScheduled: true, HasKey: true })
+                {
+                    scheduled.Enqueue(range.First, (range.Time, range.First));
+                    range = range with { IsBlocked = true };
+                }
+                else
+                {
                     Count(range, -1);
                     range = range with { Time = 0 };
                     Count(range, 1);
@@ -172,7 +177,8 @@ internal sealed class QueuePages(FailureLatch latch)
         return changes;
     }
 
-    private static long DueOf(in QueueRange range) => range.State == RangeState.Ready && range.Time != 0 ? range.Time : long.MaxValue;
+    private static long DueOf(in QueueRange range) =>
+        range is { State: RangeState.Ready, Time: not 0 } and not { IsScheduled: true, IsBlocked: true } ? range.Time : long.MaxValue;
 
     private static long ExpiryOf(in QueueRange range) => range.State == RangeState.Held ? range.Time : long.MaxValue;
 

@@ -61,7 +61,7 @@ internal readonly record struct QueueRange(long First, int Count, RangeState Sta
 
     public long Holder { get; init; }
 
-    /// <summary>If a scheduled record with a key has become due, the cursor at that time. It is behind all offsets below that. Otherwise 0.</summary>
+    /// <summary>If a scheduled record has joined its key's line, its place there. See <see cref="KeyLines"/>. Otherwise 0.</summary>
     /// <remarks>Only a ready range has it, so it shares the memory of <see cref="Holder"/>.</remarks>
     public long JoinedAt { get => State == RangeState.Ready ? Holder : 0; init => Holder = value; }
 
@@ -78,7 +78,7 @@ internal readonly record struct QueueRange(long First, int Count, RangeState Sta
 
     public RejectCause Cause { get; init; }
 
-    /// <summary>Whether another record of its key must be finished first. This is not stored.</summary>
+    /// <summary>Whether another record of its key must be finished first. A scheduled one is due, but has no place yet. This is not stored.</summary>
     public bool IsBlocked { get; init; }
 
     public long End => First + Count;

@@ -16,7 +16,6 @@ internal sealed class QueueState
 
     private readonly FailureLatch _latch;
     private KeyLines? _keys;
-    private List<QueueRange>? _joining;
 
     public QueueState(QueueRow row, IReadOnlyList<StoredPage> pages, QueueRules rules, QueueTime now, FailureLatch? latch = null)
     {
@@ -46,6 +45,9 @@ internal sealed class QueueState
     public QueueTime Now { get; private set; }
 
     public long Cursor { get; private set; }
+
+    /// <summary>How far the cursor can move now. Before that offset, it may still meet records that come before a due one of their key.</summary>
+    public long ReachableEnd { get; set; }
 
     /// <summary>Set by each delivery. The writer of the changes clears it.</summary>
     public bool HasDelivered { get; set; }
@@ -79,11 +81,18 @@ internal sealed class QueueState
             Tally.Add(QueueEvent.Abandoned, range.Count);
             Release(range, Rules.BackoffAfter(range.Deliveries) - (now.Monotonic - range.Time));
         }
-        Pages.MarkDue(now.Wall, _keys is null ? null : _joining ??= []);
-        if (_joining is { Count: > 0 })
-        {
-            _keys!.Join(_joining, Cursor);
-        }
+        JoinDue();
+    }
+
+    /// <summary>
+    /// Makes waiting records due. With key order, a scheduled one first waits for the records that were sent before its time. Otherwise a timeout
+    /// would overtake its payment whenever the workers are behind.
+    /// </summary>
+    /// <param name="nextSentAt">The timestamp of the record at the cursor, if it is known.</param>
+    public void JoinDue(long nextSentAt = long.MinValue)
+    {
+        Pages.MarkDue(Now.Wall, _keys?.Due);
+        _keys?.Join(Cursor >= ReachableEnd ? long.MaxValue : nextSentAt, Cursor);
     }
 
     /// <summary>Makes the scheduled records due. Without schedules, retention would not wait for them.</summary>
@@ -140,13 +149,15 @@ internal sealed class QueueState
     }
 
     /// <summary>Moves the cursor over records, which become ready at a time, or are rejected for a cause.</summary>
-    public void Admit(long end, ulong key = QueueRange.UnknownKey, long due = 0, RejectCause? cause = null)
+    /// <remarks>With key order, a time that has passed still decides the record's place, unless it is at most <paramref name="sentAt"/>.</remarks>
+    public void Admit(long end, ulong key = QueueRange.UnknownKey, long due = 0, RejectCause? cause = null, long sentAt = long.MaxValue)
     {
+        bool waits = due > Now.Wall || (due > sentAt && _keys is not null && key > QueueRange.NoKey);
         Invariant.Check(_keys is null || key != QueueRange.UnknownKey, "An ordered queue knows the keys of its open records.", _latch);
         while (Cursor < end)
         {
             int count = (int)Math.Min(end - Cursor, QueuePage.Offsets - (Cursor % QueuePage.Offsets));
-            QueueRange range = new(Cursor, count, RangeState.Ready) { Key = key, Time = due > Now.Wall ? due : 0 };
+            QueueRange range = new(Cursor, count, RangeState.Ready) { Key = key, Time = waits ? due : 0 };
             range = _keys is not null && range is { HasKey: true, IsScheduled: false } ? _keys.Enter(range) : range;
             Pages.Add(range);
             Cursor = range.End;
