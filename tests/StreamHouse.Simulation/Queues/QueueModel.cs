@@ -170,7 +170,8 @@ internal sealed class QueueModel(Func<Job, RangeState> storedStateOf)
         Require(passed is null, $"A worker gets {delivery.Job} while {passed} is open.");
 
         // A scheduled record joins its key's line when the leader finds it due. Workers know that only from its delivery.
-        bool IsAhead(Job other) => other.Number < delivery.Job.Number
+        // A record that is trimmed before a take has read its key stays open for its letter, but is in no line.
+        bool IsAhead(Job other) => other.Number < delivery.Job.Number && !(IsTrimmed(other) && other.Deliveries.Count == 0)
             && (other.Due is null || other.Deliveries.Exists(earlier => earlier.ReceivedAt <= delivery.AskedAt));
     }
 }
