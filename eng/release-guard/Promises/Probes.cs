@@ -79,7 +79,12 @@ public static class Probes
         await File.WriteAllTextAsync(Path.Combine(server.Folder, "first.avsc"), """{"type":"record","name":"Payment","fields":[]}""");
         await File.WriteAllTextAsync(
             Path.Combine(server.Folder, "second.avsc"), """{"type":"record","name":"Payment","fields":[{"name":"sum","type":"int","default":0}]}""");
-        await File.WriteAllTextAsync(Path.Combine(server.Folder, "streams.yaml"), "topics: [{name: declared, partitions: 2}]");
+
+        // The file has dropped a topic with records, so that there is something to prune.
+        string streams = Path.Combine(server.Folder, "streams.yaml");
+        await File.WriteAllTextAsync(streams, "topics: [{name: stored}]");
+        (await server.StreamctlAsync($"apply -f {streams}")).Succeeded();
+        await File.WriteAllTextAsync(streams, "topics: [{name: declared, partitions: 2}]");
         await File.WriteAllTextAsync(Path.Combine(server.Folder, "mistyped.yaml"), "topics: [{name: declared, partition: 2}]");
         return server.Join("live", "stored");
     }

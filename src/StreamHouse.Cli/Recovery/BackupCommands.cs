@@ -45,7 +45,7 @@ internal static class BackupCommands
                 if (BackupOutput.ListGaps(report.Index).Count > 0 && !context.AcceptsLoss)
                 {
                     throw new CommandException(
-                        ExitCode.Damaged, "The backup is not whole, so no older one was deleted.",
+                        ExitCode.Damaged, "The backup is stored, but it is not whole. Older ones all stay.",
                         "Run it again when the cause is gone, or accept the gap with --accept-loss.");
                 }
                 pruned = parse.GetValue(keep) is { } kept ? await AuditedPruning.RunAsync(vault, context, kept, report.Name, ct) : null;

@@ -55,7 +55,7 @@ internal sealed class ServerCommand
         (Direct("--grpc-port", "port", "Port of the gRPC listener; 0 picks a free port. Default: 50051"), nameof(ServerOptions.GrpcPort)),
         (Direct("--http-port", "port", "Port of the HTTP listener; 0 picks a free port. Default: 8080"), nameof(ServerOptions.HttpPort)),
         (Direct("--kafka-port", "port", "Port of the Kafka listener; 0 picks a free port. Default: 9092"), nameof(ServerOptions.KafkaPort)),
-        (Direct("--apply", "file", "YAML or JSON file of topics and more, to apply at the start. It deletes nothing."), nameof(ServerOptions.Apply)),
+        (Direct("--apply", "file", "YAML or JSON file of topics and more, to apply at the start. It deletes no data."), nameof(ServerOptions.Apply)),
         (Direct("--log-level", "level", "Trace, Debug, Information, Warning, Error, Critical or None. Default: Information"), nameof(ServerOptions.LogLevel)),
         (Direct("--log-format", "format", "Text or Json. Default: Text"), nameof(ServerOptions.LogFormat)),
     ];

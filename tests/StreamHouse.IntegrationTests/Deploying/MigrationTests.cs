@@ -70,6 +70,7 @@ public sealed class MigrationTests(S3Gateway gateway, OldServer old) : IClassFix
             await before.Queues.CreateAsync("orders", "jobs", new Dictionary<string, string> { ["share.delivery.count.limit"] = "7" }, Ct);
             taken = await before.Queues.ReceiveAsync("orders", "jobs", 100, Eventually.Limit, TimeSpan.FromHours(1), Ct);
             await before.Queues.RejectAsync("orders", "jobs", [taken[0].Receipt], Ct);
+            await Eventually.TrueAsync(async () => (await before.Queues.DescribeAsync("orders", "jobs", Ct)).Counts.Dead == 1);
         }
 
         await rig.MigrateAsync();

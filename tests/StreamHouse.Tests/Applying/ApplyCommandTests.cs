@@ -180,7 +180,7 @@ public sealed class ApplyCommandTests : ApplyRig
         (await ApplyAsync("rights: []", "--prune", ExitCode.Usage)).Error.ShouldContain("lock out 'ci'");
         (await ApplyAsync("rights: [{user: ci, deny: all, cluster: true}]", exits: ExitCode.Usage)).Error.ShouldContain("lock out 'ci'");
         await ApplyAsync("rights: [{user: ci, allow: alter, cluster: true}]", "--prune");
-        await ApplyAsync("name: streams.yaml\nrights: []", "--prune");
+        await ApplyAsync("name: streams.yaml\nrights: []", "--prune --yes");
         (await RunAsync("acl list -o json")).Json.AsArray().Select(acl => $"{acl!["principal"]} {acl["operation"]}")
             .ShouldBe(["User:ci create", "User:ci describe", "User:ci alter"]);
     }

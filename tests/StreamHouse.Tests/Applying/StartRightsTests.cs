@@ -1,3 +1,4 @@
+using StreamHouse.Cli.Shell;
 using StreamHouse.Hosting.Applying.Remembering;
 using StreamHouse.Services.Security.Rules;
 using StreamHouse.Tests.Clusters;
@@ -28,6 +29,21 @@ public sealed class StartRightsTests : ApplyRig
         server.Log.ShouldContain("delete right bob: allow read on topic salaries");
         server.Log.ShouldMatch("carol .* also granted by hand");
         server.Log.ShouldMatch("dave .* the file 'team' declares it too");
+    }
+
+    [Fact]
+    public async Task Dropped_denial_stays_until_somebody_consents()
+    {
+        await (await StartAsync("rights: [{user: bob, deny: read, topic: salaries}]")).DisposeAsync();
+        Save("s.yaml", "rights: []");
+
+        await using EmbeddedServer server = await StartAsync("rights: []");
+
+        server.Log.ShouldMatch("deny read on topic salaries.* stays");
+        (await RunAsync("apply -f @s.yaml --prune", exits: ExitCode.Failure)).Error.ShouldContain("This deletes a denial");
+        (await RunAsync("acl list")).Output.ShouldContain("bob");
+        await RunAsync("apply -f @s.yaml --prune --yes");
+        (await RunAsync("acl list")).Output.ShouldNotContain("bob");
     }
 
     [Theory]

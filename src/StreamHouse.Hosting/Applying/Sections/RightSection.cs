@@ -121,6 +121,9 @@ internal sealed class RightSection() : ListSection<Acl[]>("rights", ["user", "al
         new(place, verb, "right", UserOf(acl), Describe(acl, acl.Operation), () => batch.Value)
         {
             Batch = batch,
+            Loss = verb == Verb.Delete && acl.Permission == AclPermission.Deny
+                ? $"This deletes a denial, so other rights can open what it has closed: the {Show(acl)}."
+                : null,
             DeletesShared = verb == Verb.Delete,
             Pruned = verb == Verb.Delete ? [Claim.OfRight(acl)] : [],
         };
@@ -143,6 +146,11 @@ internal sealed class RightSection() : ListSection<Acl[]>("rights", ["user", "al
         }
         if (!plan.IsDropped(section, Claim.OfRight(acl), Show(acl)))
         {
+            return false;
+        }
+        if (acl.Permission == AclPermission.Deny)
+        {
+            plan.Warn(section, $"The {Show(acl)} stays, because its end can open data to that user. Remove it with 'streamctl acl remove'.");
             return false;
         }
         if (Find(plan, acl) is { IsByHand: true })
