@@ -15,7 +15,8 @@ internal sealed class QueuedRecords(ILookup<TopicId, QueuedRecords.Queue> queues
             rows => rows.Key.Topic,
             rows => new Queue(
                 GroupName.WithoutPrefix(rows.Key.Group), all.RulesOf(rows.First()),
-                rows.ToDictionary(row => row.Partition.Partition, row => row.StartOffset))));
+                rows.ToDictionary(row => row.Partition.Partition, row => row.StartOffset),
+                [.. rows.Where(row => row.Counts.Dead + row.Counts.Expired > 0).Select(row => row.Partition.Partition)])));
 
     /// <summary>How much longer a slice lives, in ms.</summary>
     public long ExtraAgeOf(SegmentRow slice)
@@ -29,12 +30,14 @@ internal sealed class QueuedRecords(ILookup<TopicId, QueuedRecords.Queue> queues
         return extra;
     }
 
-    /// <summary>The groups that want dead letters, and have unfinished records below an offset.</summary>
+    /// <summary>The groups that want dead letters, and have dead records, or unfinished ones below an offset.</summary>
     public IEnumerable<string> GroupsWithLetters(TopicPartition partition, long end) =>
-        queues[partition.Topic].Where(queue => queue.Rules.DeadLetters.Length > 0 && queue.IsBehind(partition, end)).Select(queue => queue.Group);
+        queues[partition.Topic]
+            .Where(queue => queue.Rules.DeadLetters.Length > 0 && (queue.IsBehind(partition, end) || queue.WithDead.Contains(partition.Partition)))
+            .Select(queue => queue.Group);
 
-    /// <summary>A queue with its start offsets. A partition without a row starts at offset 0.</summary>
-    internal sealed record Queue(string Group, QueueRules Rules, Dictionary<int, long> Starts)
+    /// <summary>A queue with its start offsets, and the partitions with dead records. A partition without a row starts at offset 0.</summary>
+    internal sealed record Queue(string Group, QueueRules Rules, Dictionary<int, long> Starts, HashSet<int> WithDead)
     {
         public bool IsBehind(TopicPartition partition, long end) => Starts.GetValueOrDefault(partition.Partition) < end;
     }

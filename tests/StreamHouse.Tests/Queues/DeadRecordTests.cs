@@ -40,6 +40,43 @@ public sealed class DeadRecordTests
         q.Engine.Status(q.Topic).HighWatermark.ShouldBe(3);
     }, EagerRetention);
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Record_that_died_without_a_letter_gets_one_before_the_retention(bool isRedriven) => QueueRig.Run("", async q =>
+    {
+        await q.SendAsync("a b");
+        await q.SettleAsync(Reject, await q.ExpectAsync("a", max: 1));
+        await (isRedriven ? RedriveAsync(q) : Task.CompletedTask);
+        await q.SetAsync(Copying);
+        await q.Engine.RestartAsync();
+
+        await ExpireAsync(q, 2);
+
+        (await q.ReadLettersAsync()).Select(letter => letter[2..]).ShouldBe(["a", "b"], ignoreOrder: true);
+        (await RedriveAsync(q)).ShouldBe(2);
+        await q.ExpectAsync("a b");
+    }, EagerRetention);
+
+    [Fact]
+    public void Finished_queue_gets_only_the_missing_letters_and_none_that_were_deleted() => QueueRig.Run(Copying, async q =>
+    {
+        await q.SendAsync("deleted bare");
+        await q.SettleAsync(Reject, await q.ExpectAsync("deleted", max: 1));
+        await q.UntilAsync(new() { Ready = 1, Dead = 1 });
+        await q.Engine.Broker.Partitions.DeleteRecordsAsync(new(q.Engine.Broker.Topics.Find("dead")!.Id, 0), 1, Ct);
+        await q.SetAsync($"{QueueRules.DeadLettersName}=");
+        await q.SettleAsync(Reject, await q.ExpectAsync("bare"));
+        await q.SetAsync(Copying);
+        await q.Engine.RestartAsync();
+
+        await ExpireAsync(q, 2);
+
+        (await q.DescribeAsync()).Counts.ShouldBe(new() { Dead = 2 });
+        (await RedriveAsync(q)).ShouldBe(1);
+        await q.ExpectAsync("bare");
+    }, EagerRetention);
+
     [Fact]
     public void Retention_waits_until_expired_records_have_their_letters() => QueueRig.Run(Copying, async q =>
     {

@@ -74,7 +74,7 @@ public sealed class QueueStateTests
         StoredPage page = state.TakeChanges(new(Wall: 1050, Monotonic: 50)).ShouldHaveSingleItem();
 
         Convert.ToHexString(page.Ranges).ShouldBe(
-            "5102" + "0A00020205807D02D48C01" + "11000200010203040506070800008040" + "AC0002000000" + "09000200000100");
+            "5102" + "0A00020205807D02D48C01" + "11000200010203040506070800008040" + "AC0002000400" + "09000200000500");
         (LockEndAt(wall: 4002), LockEndAt(wall: 60_000), LockEndAt(wall: 0)).ShouldBe((5000, 2000, 8000));
         Should.Throw<BrokerException>(() => new QueueState(Empty, [new(0, page.Ranges[..^1])], Rules, default));
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using StreamHouse.Broker.Queues.State;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
@@ -20,7 +21,9 @@ internal sealed class LetterCopies(QueueServices services, IPartitions partition
     /// <summary>The headers that a letter adds to its record begin with this.</summary>
     public const string HeaderPrefix = "__dlq.errors.";
 
-    private const int SearchedMax = 100_000;
+    /// <summary>The most records whose letters one search looks for.</summary>
+    public const int SearchedMax = 100_000;
+
     private const int SearchBytes = 1 << 20;
 
     // A letter that another server leads may reach this one a moment later.
@@ -51,6 +54,18 @@ internal sealed class LetterCopies(QueueServices services, IPartitions partition
             queue.Letters = places;
         }
         return places;
+    }
+
+    /// <summary>Returns those of some offsets that have letters. If the group copies records, only a letter with a copy counts.</summary>
+    public async Task<HashSet<long>> FindLetteredAsync(QueuePartition queue, IEnumerable<long> offsets)
+    {
+        QueueRules rules = services.RulesOf(queue.Group);
+        if (services.Topics.Find(rules.DeadLetters) is not { } topic)
+        {
+            return [];
+        }
+        Dictionary<long, LetterPlace?> places = offsets.ToDictionary(offset => offset, LetterPlace? (_) => null);
+        return [.. (await SearchAsync(queue, topic, places)).Where(offset => !rules.CopiesRecords || places[offset] is not null)];
     }
 
     /// <summary>Returns a batch with only this record. Null unless it was redriven and a letter has its copy.</summary>
@@ -121,7 +136,8 @@ internal sealed class LetterCopies(QueueServices services, IPartitions partition
         !letter.IsValueNull || OwnKeyOf(letter, queue, offset) is not null || OwnHeadersOf(letter).Length > 0;
 
     // The newest letter of an offset decides. An older one may be that of a deleted topic with the same name.
-    private async Task SearchAsync(QueuePartition queue, TopicDescription topic, Dictionary<long, LetterPlace?> places)
+    // Returns the offsets that have any letter.
+    private async Task<IEnumerable<long>> SearchAsync(QueuePartition queue, TopicDescription topic, Dictionary<long, LetterPlace?> places)
     {
         Dictionary<long, (int Partition, long Time)> newest = [];
         foreach (PartitionStatus log in await partitions.ReadAsync(topic.Id, CancellationToken.None))
@@ -147,6 +163,7 @@ internal sealed class LetterCopies(QueueServices services, IPartitions partition
                 }
             }
         }
+        return newest.Keys;
     }
 
     private async Task<byte[]?> ReadAtAsync(QueuePartition queue, long offset, LetterPlace place)

@@ -5,7 +5,9 @@ using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Queues.Leading;
 
-/// <summary>Lets unfinished records expire before retention deletes them, so that their letters get copies.</summary>
+/// <summary>
+/// Lets unfinished records expire before retention deletes them, so that their letters get copies. Dead records get the letters that they lack.
+/// </summary>
 internal sealed class QueueExpiry(LedQueues queues, QueueReader reader)
 {
     private const int ReadBytes = 1 << 20;
@@ -27,10 +29,11 @@ internal sealed class QueueExpiry(LedQueues queues, QueueReader reader)
             while (await TryPassAsync(queue, end) && await queue.Flush() is null)
             {
             }
+            await EnsureLettersAsync(queue, end);
         }
         catch (BrokerException)
         {
-            // The cursor has stopped before the records that cannot be read. The next pass of retention tries again.
+            // Records or letters cannot be read, so the log keeps those records. The next pass of retention tries again.
         }
 
         long needed;
@@ -40,13 +43,17 @@ internal sealed class QueueExpiry(LedQueues queues, QueueReader reader)
             queue.Refresh();
             queue.State.ExpireReady(end, getsLetters: true);
             needed = FirstNeeded(queue.State, end);
+            needed = ListUnlettered(queue, needed).Select(range => range.First).DefaultIfEmpty(needed).Min();
             commit = queue.CommitAnyway();
         }
         _ = queue.Flush();
         return await commit is null ? needed : 0;
     }
 
-    // A redriven record has its letter already.
+    private static List<QueueRange> ListUnlettered(QueuePartition queue, long end) =>
+        queue.Writer.Describe().LogStartOffset is var start && start < end ? queue.State.ListUnlettered(start, end) : [];
+
+    // A redriven record does not expire, because its letter stands in for it.
     private static long FirstNeeded(QueueState state, long end)
     {
         foreach (QueueRange range in state.Pages.All(RangeKind.Open, 0, end))
@@ -69,6 +76,34 @@ internal sealed class QueueExpiry(LedQueues queues, QueueReader reader)
         }
         state.Skip(state.Cursor, isHidden || compacted is not null ? batch.NextOffset : batch.BaseOffset);
         state.Admit(batch.NextOffset, QueueRange.NoKey, cause: RejectCause.Expired);
+    }
+
+    // A record may have died before its group had letters. Release 0.6.0 and mirrors do not tell, so only a search shows that.
+    private async Task EnsureLettersAsync(QueuePartition queue, long end)
+    {
+        List<QueueRange> ranges;
+        using (queue.Enter())
+        {
+            ranges = ListUnlettered(queue, end);
+        }
+        long[] offsets =
+        [
+            .. ranges.Where(range => range.State is RangeState.Dead or RangeState.Ready).OrderBy(range => range.First)
+                .SelectMany(range => Enumerable.Sequence(range.First, range.End - 1, 1)).Take(LetterCopies.SearchedMax),
+        ];
+        if (offsets.Length == 0)
+        {
+            return;
+        }
+        HashSet<long> lettered = await reader.Letters.FindLetteredAsync(queue, offsets);
+        foreach (long[] some in offsets.Chunk(QueuePage.Offsets))
+        {
+            using (queue.Enter())
+            {
+                Array.ForEach(some, offset => queue.State.EnsureLetter(offset, lettered.Contains(offset)));
+                queue.State.Pages.TidyChanged();
+            }
+        }
     }
 
     // Moves the cursor over some batches. Returns false if it cannot move.

@@ -84,6 +84,7 @@ internal sealed record DeadLetter(long Offset, int Deliveries, RejectCause Cause
         RejectCause.UnreadableTime => "The header streamhouse.deliver-at is not a number of milliseconds since 1970.",
         RejectCause.DistantTime => "The header streamhouse.deliver-at is further from the record's timestamp than streamhouse.delay.max.ms.",
         RejectCause.Expired => "The record expired, or was trimmed, before a worker finished it.",
+        RejectCause.DiedEarlier => "The record was dead without a letter, and retention was about to delete it.",
         _ => "The server cannot decode the record's batch.",
     };
 }

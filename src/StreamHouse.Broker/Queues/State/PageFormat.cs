@@ -13,6 +13,7 @@ internal static class PageFormat
     private const int HashFollows = 2;
     private const int Redriven = 1;
     private const int EndsWithLeader = 2;
+    private const int HasLetter = 4;
 
     // The writer's two clocks each drop fractions of a millisecond, and so do the reader's.
     private const int RoundingMs = 2;
@@ -59,7 +60,8 @@ internal static class PageFormat
 
             if (isVersion2)
             {
-                bytes[at++] = (byte)((range.IsRedriven ? Redriven : 0) | (range.EndsWithLeader ? EndsWithLeader : 0));
+                bytes[at++] = (byte)(
+                    (range.IsRedriven ? Redriven : 0) | (range.EndsWithLeader ? EndsWithLeader : 0) | (range.HasLetter ? HasLetter : 0));
                 Varint.Write(bytes, ref at, range.State == RangeState.Held ? Math.Max(0, range.Time + wallLead) : range.JoinedAt);
             }
             end = range.End;
@@ -109,10 +111,13 @@ internal static class PageFormat
 
         QueueRange WithVersion2(QueueRange range)
         {
-            Require(at < bytes.Length && bytes[at] <= (Redriven | EndsWithLeader));
+            Require(at < bytes.Length && bytes[at] <= (Redriven | EndsWithLeader | HasLetter));
             int flags = bytes[at++];
             long number = Next(0, long.MaxValue);
-            range = range with { IsRedriven = (flags & Redriven) != 0, EndsWithLeader = (flags & EndsWithLeader) != 0 };
+            range = range with
+            {
+                IsRedriven = (flags & Redriven) != 0, EndsWithLeader = (flags & EndsWithLeader) != 0, HasLetter = (flags & HasLetter) != 0,
+            };
             if (range.State != RangeState.Held)
             {
                 return range with { JoinedAt = number };
@@ -141,7 +146,7 @@ internal static class PageFormat
     {
         foreach (ref readonly QueueRange range in page.Span)
         {
-            if (range.State == RangeState.Held || range.IsRedriven || range.JoinedAt != 0)
+            if (range.State == RangeState.Held || range.IsRedriven || range.HasLetter || range.JoinedAt != 0)
             {
                 return true;
             }

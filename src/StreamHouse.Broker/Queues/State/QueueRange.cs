@@ -22,6 +22,9 @@ internal enum RejectCause : byte
     DistantTime = 3,
     UnreadableBatch = 4,
     Expired = 5,
+
+    /// <summary>It was dead without a letter, and its cause was not kept.</summary>
+    DiedEarlier = 6,
 }
 
 /// <summary>The kinds of ranges that can be found and counted. A range can be of several.</summary>
@@ -73,6 +76,9 @@ internal readonly record struct QueueRange(long First, int Count, RangeState Sta
     /// <summary>Whether it was dead before. It does not expire, because its letter stands in for the record.</summary>
     public bool IsRedriven { get; init; }
 
+    /// <summary>Whether its letter is known to be stored, or it can get none. Otherwise retention first looks for that letter.</summary>
+    public bool HasLetter { get; init; }
+
     /// <summary>The hash of the record's key, or one of the constants.</summary>
     public ulong Key { get; init; }
 
@@ -117,8 +123,11 @@ internal readonly record struct QueueRange(long First, int Count, RangeState Sta
 
     /// <summary>The same records in another state, without a time or a holder.</summary>
     public QueueRange As(RangeState state) => state == RangeState.Dead
-        ? new(First, Count, state) { Key = NoKey, Cause = Cause == RejectCause.Expired ? Cause : default }
-        : new(First, Count, state) { Deliveries = Deliveries, Sparings = Sparings, Key = Key, IsBlocked = IsBlocked, IsRedriven = IsRedriven };
+        ? new(First, Count, state) { Key = NoKey, Cause = Cause == RejectCause.Expired ? Cause : default, HasLetter = HasLetter }
+        : new(First, Count, state)
+        {
+            Deliveries = Deliveries, Sparings = Sparings, Key = Key, IsBlocked = IsBlocked, IsRedriven = IsRedriven, HasLetter = HasLetter,
+        };
 
     // Scheduled neighbours differ in their times, which is quick to see.
     public bool IsContinuedBy(in QueueRange next) => Time == next.Time && End == next.First && IsLike(next);

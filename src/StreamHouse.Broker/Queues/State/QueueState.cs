@@ -238,7 +238,44 @@ internal sealed class QueueState
     {
         foreach (QueueRange range in Pages.All(RangeKind.Rejected, first, end))
         {
-            Change(range, range.As(RangeState.Dead));
+            Change(range, range.As(RangeState.Dead) with { HasLetter = range.HasLetter || Rules.DeadLetters.Length > 0 });
+        }
+    }
+
+    /// <summary>Lists the dead and the redriven ranges between two offsets that may have no letter.</summary>
+    public List<QueueRange> ListUnlettered(long first, long end)
+    {
+        List<QueueRange> ranges = [];
+        foreach (RangeKind kind in (ReadOnlySpan<RangeKind>)[RangeKind.Dead, RangeKind.Open])
+        {
+            foreach (QueueRange range in Pages.All(kind, first, end))
+            {
+                if (!range.HasLetter && (range.IsRedriven || !range.IsOpen))
+                {
+                    ranges.Add(range);
+                }
+            }
+        }
+        return ranges;
+    }
+
+    /// <summary>Notes that a dead or redriven record has a letter, or rejects it so that it gets one. A held one stays held.</summary>
+    public void EnsureLetter(long offset, bool hasLetter)
+    {
+        foreach (QueueRange range in ListUnlettered(offset, offset + 1))
+        {
+            if (hasLetter)
+            {
+                Pages.Put(range with { HasLetter = true });
+            }
+            else if (range.State == RangeState.Dead)
+            {
+                Pages.Put(range.As(RangeState.Rejected) with { Cause = range.Cause == RejectCause.Expired ? range.Cause : RejectCause.DiedEarlier });
+            }
+            else if (range.State == RangeState.Ready)
+            {
+                Reject(range, RejectCause.Expired);
+            }
         }
     }
 
