@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Cli.Topics;
 using StreamHouse.Client;
+using StreamHouse.Client.Topics;
 
 namespace StreamHouse.Cli.Queues;
 
@@ -28,6 +29,9 @@ internal sealed class QueueCommands(GlobalOptions globals, Terminal terminal)
     private static string Contents(IReadOnlyList<QueuePartitionInfo> partitions) =>
         $"{Plural.Of(partitions.Sum(p => p.Counts.Lag), "unfinished record")} and "
         + $"{Plural.Of(partitions.Sum(p => p.Counts.Dead + p.Counts.Expired), "dead one")}";
+
+    private static long CountDead(QueueInfo queue, int? partition) =>
+        queue.Partitions.Where(p => partition is null || p.Partition == partition).Sum(p => p.Counts.Dead + p.Counts.Expired);
 
     private HelpfulCommand Create()
     {
@@ -118,8 +122,26 @@ internal sealed class QueueCommands(GlobalOptions globals, Terminal terminal)
         };
         return OfQueue(command, async (parse, client, topic, group, ct) =>
         {
-            long records = await client.Queues.RedriveAsync(topic, group, parse.GetValue(partition), parse.GetValue(first), parse.GetValue(last), ct);
+            (int? only, long? from, long? through) = (parse.GetValue(partition), parse.GetValue(first), parse.GetValue(last));
+            long before = await CountDeadAsync();
+            long records = await client.Queues.RedriveAsync(topic, group, only, from, through, ct);
             Report(parse.GetValue(output), new() { ["redriven"] = records }, $"Made {Plural.Of(records, "dead record")} ready again.");
+
+            // Others may redrive or reject records meanwhile, so both counts must agree.
+            long left = before > records ? Math.Min(before - records, await CountDeadAsync()) : 0;
+            if (left > 0 && (from ?? through) is null)
+            {
+                throw new CommandException(
+                    ExitCode.Failure, $"Could not reach {Plural.Of(left, "dead record")}. {QueueLosses.UnreachedCause}",
+                    $"If the letters are elsewhere, bring them back and try again. 'streamctl queue discard {topic} {group}' forgets the records.");
+            }
+            if (left > 0)
+            {
+                terminal.Error.WriteLine(
+                    $"Still dead: {Plural.Of(left, "record")}, outside these offsets or out of reach. {QueueLosses.UnreachedCause}");
+            }
+
+            async Task<long> CountDeadAsync() => CountDead(await client.Queues.DescribeAsync(topic, group, ct), only);
         });
     }
 
@@ -136,7 +158,7 @@ internal sealed class QueueCommands(GlobalOptions globals, Terminal terminal)
         return OfQueue(command, async (parse, client, topic, group, ct) =>
         {
             (int? only, QueueInfo queue) = (parse.GetValue(partition), await client.Queues.DescribeAsync(topic, group, ct));
-            long dead = queue.Partitions.Where(p => only is null || p.Partition == only).Sum(p => p.Counts.Dead + p.Counts.Expired);
+            long dead = CountDead(queue, only);
             await confirmation.AskAsync(parse, $"This forgets up to {Plural.Of(dead, "dead or expired record")}. No redrive reaches them then.", ct);
             long records = await client.Queues.DiscardAsync(topic, group, only, parse.GetValue(first), parse.GetValue(last), ct);
             Report(parse.GetValue(output), new() { ["discarded"] = records }, $"Discarded {Plural.Of(records, "record")}.");

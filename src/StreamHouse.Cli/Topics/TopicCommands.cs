@@ -231,11 +231,14 @@ internal static class TopicCommands
                     losses.Add($"{Losses.Describe(records)} of {name}");
                 }
             }
-            await confirmation.AskAsync(parse, losses.Count > 0 ? $"This deletes {string.Join(", ", losses)}." : null, ct);
+            IReadOnlyList<QueueInfo> queues = await QueueLosses.ListAsync(client, ct);
+            List<string> sentences = losses.Count > 0 ? [$"This deletes {string.Join(", ", losses)}."] : [];
+            sentences.AddRange(parse.GetValue(names)!.Distinct().SelectMany(name => QueueLosses.OfDeletion(queues, name)));
+            await confirmation.AskAsync(parse, sentences.Count > 0 ? string.Join(' ', sentences) : null, ct);
             Deletions deletions = new("topic", isDryRun: false, parse.GetValue(ifExists) ? StreamHouseErrorCode.UnknownTopic : null);
             await deletions.RunAsync(parse.GetValue(names)!, name => client.Admin.DeleteTopicAsync(name, ct), ct);
             int exitCode = deletions.Write(terminal, parse.GetValue(output));
-            await DeletedTopics.OfferUndeleteAsync(client, losses.Count > 0 ? deletions.Deleted : [], terminal, ct);
+            await DeletedTopics.OfferUndeleteAsync(client, sentences.Count > 0 ? deletions.Deleted : [], terminal, ct);
             return exitCode;
         });
         return command;

@@ -97,6 +97,11 @@ internal static class Losses
         {
             parts.Add($"A limit of {Sizes.Format(after.RetentionBytes)} deletes {(excess is null ? "" : "about ")}{Describe(excess)} of {topic}.");
         }
+        if (parts.Count > 0)
+        {
+            bool isByAge = after.RetentionBytes >= before.RetentionBytes;
+            parts.AddRange(QueueLosses.OfRetention(await QueueLosses.ListAsync(client, ct).OffContext(), topic, isByAge));
+        }
         if (after.RunsCompaction && !before.RunsCompaction && await CountAsync(client.Admin, topic, ct).OffContext() is not 0 and var all)
         {
             parts.Add($"Compaction deletes all but the newest record of each key, among {Describe(all)} of {topic}.");

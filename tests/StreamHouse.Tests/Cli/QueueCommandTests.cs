@@ -32,6 +32,26 @@ public sealed class QueueCommandTests : SchemaCommandRig
     }
 
     [Fact]
+    public async Task Losses_name_the_queues_and_a_redrive_names_what_it_cannot_reach()
+    {
+        await RunAsync("produce orders", "a\nb\n");
+        await RunAsync("queue create orders q");
+        await RunAsync("queue receive orders q --then reject");
+        await Eventually.TrueAsync(async () => (int)(await RunAsync("queue describe orders q -o json")).Json["dead"]! == 1);
+
+        (await RefuseAsync("topic alter orders -c retention.ms=7")).ShouldMatch("q keeps .* for 30 d longer.* copies in q.dead-letters");
+        (await RefuseAsync("topic delete orders")).ShouldContain("q of orders goes too, with 1 unfinished and 1 dead");
+        (await RefuseAsync("topic delete q.dead-letters")).ShouldContain("only copies");
+
+        await RunAsync("topic trim orders --before-offset 1");
+        await RunAsync("topic delete q.dead-letters");
+        (await RunAsync("queue redrive orders q --last-offset 0")).Error.ShouldContain("Still dead: 1 record");
+        (await RunAsync("queue redrive orders q", exits: ExitCode.Failure)).Error.ShouldMatch("Could not reach 1 dead record.* no letter");
+
+        async Task<string> RefuseAsync(string line) => (await RunAsync(line, "n\n", ExitCode.Failure, isInteractive: true)).Error;
+    }
+
+    [Fact]
     public async Task Reset_and_deletion_ask_first()
     {
         await RunAsync("produce orders", "a\nb\n");
