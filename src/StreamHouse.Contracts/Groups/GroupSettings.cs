@@ -66,7 +66,7 @@ public sealed class GroupSettings
             .Select(row => (row.Key, Parts: Array.ConvertAll(row.Value.Split(' '), Uri.UnescapeDataString)))
             .Where(row => row.Parts is [{ } group, { } name, _] && row.Key == KeyOf(group, name))
             .GroupBy(row => row.Parts[0], row => KeyValuePair.Create(row.Parts[1], row.Parts[2]))
-            .ToImmutableDictionary(group => group.Key, group => group.ToImmutableDictionary()));
+            .ToImmutableDictionary(group => group.Key, group => WithImplied(group.Key, group.ToImmutableDictionary())));
 
     /// <summary>Returns the rows that store changes of a group. A null value removes a setting.</summary>
     internal static Dictionary<string, string?> ToRows(string group, IReadOnlyDictionary<string, string?> changes) => changes.ToDictionary(
@@ -76,4 +76,7 @@ public sealed class GroupSettings
     /// <summary>Names the row of a setting. A group's id may be too long for that, and may have characters that PostgreSQL cannot store.</summary>
     internal static string KeyOf(string group, string name) =>
         $"{RowPrefix}{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(group)))} {Uri.EscapeDataString(name)}";
+
+    private static ImmutableDictionary<string, string> WithImplied(string group, ImmutableDictionary<string, string> rows) =>
+        QueueDefaults.ImpliesNoCopies(group, rows) ? rows.Add(QueueRules.CopiesRecordsName, "false") : rows;
 }

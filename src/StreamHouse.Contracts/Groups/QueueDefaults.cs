@@ -45,6 +45,14 @@ public static class QueueDefaults
         ? mark == ServerMark
         : rows.ContainsKey(QueueRules.StartName) && rows.ContainsKey(QueueRules.IsolationName);
 
+    /// <summary>
+    /// Whether a group of release 0.6.0 has chosen a topic for letters without copies, which was the default then. It counts as having set that,
+    /// because the topic's readers may not be meant to see the records.
+    /// </summary>
+    public static bool ImpliesNoCopies(string group, IReadOnlyDictionary<string, string> rows) =>
+        !rows.ContainsKey(MarkName) && ApplyTo(rows) && !rows.ContainsKey(QueueRules.CopiesRecordsName)
+        && rows.GetValueOrDefault(QueueRules.DeadLettersName) is { Length: > 0 } letters && letters != DeadLettersOf(group);
+
     /// <summary>Returns the value in force of each queue setting, for a group with these rows.</summary>
     public static Dictionary<string, string> Fill(string group, IReadOnlyDictionary<string, string> rows)
     {
@@ -66,6 +74,12 @@ public static class QueueDefaults
         if (!RowNames.Any(changes.ContainsKey))
         {
             return all;
+        }
+
+        // The value may only be implied, which ends with the mark.
+        if (!rows.ContainsKey(MarkName) && ApplyTo(rows) && rows.TryGetValue(QueueRules.CopiesRecordsName, out string? copies))
+        {
+            all.TryAdd(QueueRules.CopiesRecordsName, copies);
         }
 
         bool isServers = changes.TryGetValue(MarkName, out string? wanted) ? wanted == ServerMark : ApplyTo(rows);

@@ -145,6 +145,26 @@ public sealed class QueueDefaultTests
         inForce[QueueRules.DeadLettersName].ShouldBe("g.dead-letters");
     });
 
+    [Theory]
+    [InlineData("audit", "false")]
+    [InlineData("g.dead-letters", "true")]
+    public void Group_of_0_6_begins_to_copy_records_only_into_its_own_topic(string letters, string copies) => Run(async q =>
+    {
+        Dictionary<string, string?> old = new()
+        {
+            [QueueRules.StartName] = "earliest",
+            [QueueRules.IsolationName] = "read_committed",
+            [QueueRules.DeadLettersName] = letters,
+        };
+        await q.Engine.Store.ChangeSettingsAsync(GroupSettings.ToRows("g", old), Ct);
+        await q.Queues.CreateAsync("g", q.Topic.Id, Ct);
+        (await ReadSettingsAsync(q)).OfQueues("g")[QueueRules.CopiesRecordsName].ShouldBe(copies);
+
+        await ResetIsolationAsync(q);
+
+        (await ReadSettingsAsync(q)).OfQueues("g")[QueueRules.CopiesRecordsName].ShouldBe(copies);
+    });
+
     [Fact]
     public void Older_servers_get_the_defaults_as_values_where_nothing_is_chosen()
     {

@@ -85,6 +85,10 @@ internal static class QueueSettingsCopier
         {
             [QueueDefaults.MarkName] = QueueDefaults.ApplyTo(set) ? QueueDefaults.ServerMark : QueueDefaults.KafkaMark,
         };
+        if (QueueDefaults.ImpliesNoCopies(GroupName.WithoutPrefix(storedId), set))
+        {
+            rows[QueueRules.CopiesRecordsName] = "false";
+        }
         string? problem = null;
         foreach (GroupSetting setting in GroupSetting.OfQueues.Values.Where(setting => set.ContainsKey(setting.Name)))
         {
