@@ -40,6 +40,7 @@ internal sealed class QueueParts : IAsyncDisposable
         Requests = new QueueRequests(services, routes, parts.Partitions, new AgentGroupScope(agentGroup))
         {
             ForwardsAll = parts.ForwardsAll,
+            IsMirror = (topic, ct) => parts.Topics.IsMirror(topic, ct),
             FollowAsync = async () =>
             {
                 await parts.Settings.ReadAsync(CancellationToken.None);

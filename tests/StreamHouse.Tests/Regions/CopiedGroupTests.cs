@@ -3,6 +3,7 @@ using StreamHouse.Broker.Mirroring.Mirrors;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Mirrors;
+using StreamHouse.Contracts.Queues;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Tests.Queues;
 
@@ -62,6 +63,32 @@ public sealed class CopiedGroupTests : MirrorRig
     }
 
     [Fact]
+    public async Task Promotion_names_no_queue_that_has_finished_all_records()
+    {
+        (Source.ShareGroups, Source.Commits[("g", "t")]) = (["g"], 10);
+        await CreateAsync();
+
+        (await PromoteAsync()).Warnings.ShouldBeEmpty();
+
+        (await Rig.Store.ListQueuesAsync(null, null, Ct)).ShouldHaveSingleItem().StartOffset.ShouldBe(10);
+    }
+
+    [Fact]
+    public async Task Queue_warns_while_its_letters_wait_for_a_mirror()
+    {
+        Set(("retention.ms", "-1"), (QueueRules.TakesDeadLettersName, "true"));
+        await CreateAsync("letters");
+        QueueRig q = await QueueRig.CreateAsync(Rig, $"{QueueRules.DeadLettersName}=letters");
+        await q.SendAsync("a");
+
+        await q.SettleAsync(AcknowledgeType.Reject, await q.ExpectAsync("a"));
+
+        (await q.DescribeAsync()).Warnings.ShouldHaveSingleItem().ShouldContain("'letters' is a mirror");
+        await PromoteAsync(topic: "letters");
+        await Eventually.TrueAsync(async () => await q.DescribeAsync() is { Counts.Dead: 1, Warnings: [] });
+    }
+
+    [Fact]
     public async Task Start_offset_of_a_queue_follows_until_a_local_take_and_the_promotion_names_the_distance()
     {
         (Source.ShareGroups, Source.Commits[("g", "t")], Source.Commits[("idle", "t")]) = (["g", "idle"], 4, 4);
@@ -71,7 +98,7 @@ public sealed class CopiedGroupTests : MirrorRig
 
         (Source.Commits[("g", "t")], Source.Commits[("idle", "t")]) = (7, 7);
 
-        (await PromoteAsync()).Warnings.ShouldHaveSingleItem().ShouldEndWith("also finished ones: 3 for idle.");
+        (await PromoteAsync()).Warnings.ShouldHaveSingleItem().ShouldEndWith("run again: 3 for idle.");
         await UntilStartsAsync(4, 7);
         (await OffsetAsync("g")).ShouldBeNull();
 

@@ -83,8 +83,11 @@ internal static class Warnings
     public static string[] OfQueues(IEnumerable<QueueRow> copied, List<MirrorPartition> partitions)
     {
         return Split(Join([Describe(
-            "Queues continue at their oldest unfinished records. They deliver all later ones again, also finished ones",
-            [.. copied.GroupBy(row => row.Group, (group, rows) => $"{rows.Sum(DistanceOf)} for {GroupName.WithoutPrefix(group)}")])]));
+            "Queues deliver all records from their oldest unfinished ones on. Any of these that the source has finished run again",
+            [
+                .. copied.Where(row => DistanceOf(row) > 0)
+                    .GroupBy(row => row.Group, (group, rows) => $"{rows.Sum(DistanceOf)} for {GroupName.WithoutPrefix(group)}"),
+            ])]));
 
         long DistanceOf(QueueRow row) => Math.Max(0, (partitions.ElementAtOrDefault(row.Partition.Partition)?.Offset ?? 0) - row.StartOffset);
     }

@@ -26,6 +26,9 @@ internal sealed class QueueRequests(QueueServices services, QueueRoutes routes, 
     /// <summary>Reads the cluster's settings after a change.</summary>
     public required Func<Task> FollowAsync { get; init; }
 
+    /// <summary>Says whether a topic is a mirror that is not promoted.</summary>
+    public required Func<TopicId, CancellationToken, Task<bool>> IsMirror { get; init; }
+
     private string ResetsName => scope.Qualify(ClusterSettings.QueueResetsName);
 
     public Task<TakeResult> TakeAsync(TakeRequest request, CancellationToken ct)
@@ -105,9 +108,17 @@ internal sealed class QueueRequests(QueueServices services, QueueRoutes routes, 
         TopicPartition[] all = [.. queues.DistinctBy(queue => queue.Topic.Id).SelectMany(queue => queue.Rows.Select(row => row.Partition))];
         Dictionary<TopicPartition, PartitionStatus> logs =
             all.Length == 0 ? [] : (await partitions.ReadAsync(all, ct)).ToDictionary(p => p.Partition);
+
+        // With links, each question reads the metadata. So only queues with waiting letters ask.
+        HashSet<TopicId> mirrors = [];
+        IEnumerable<StoredQueue> waiting = queues.Where(queue => queue.Rows.Any(row => row.Counts.Rejected > 0));
+        foreach (TopicId letters in waiting.Select(queue => queue.FindLetters(services)?.Id).OfType<TopicId>().Distinct())
+        {
+            _ = await IsMirror(letters, ct) && mirrors.Add(letters);
+        }
         return
         [
-            .. queues.Select(queue => queue.Describe(logs, services))
+            .. queues.Select(queue => queue.Describe(logs, mirrors, services))
                 .OrderBy(queue => queue.Group, StringComparer.Ordinal).ThenBy(queue => queue.Topic.Name, StringComparer.Ordinal),
         ];
     }

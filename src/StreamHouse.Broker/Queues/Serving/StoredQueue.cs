@@ -29,7 +29,9 @@ internal sealed record StoredQueue(string Group, TopicDescription Topic, IReadOn
     public static QueueCounts CountsOf(QueueRow row, PartitionStatus log) =>
         row.Counts.Plus(new QueueCounts { Ready = log.CountFrom(row.Cursor), Expired = Math.Max(0, log.LogStartOffset - row.Cursor) });
 
-    public QueueStatus Describe(Dictionary<TopicPartition, PartitionStatus> logs, QueueServices services)
+    public TopicDescription? FindLetters(QueueServices services) => services.Topics.Find(services.RulesOf(Group).DeadLetters);
+
+    public QueueStatus Describe(Dictionary<TopicPartition, PartitionStatus> logs, HashSet<TopicId> mirrors, QueueServices services)
     {
         List<string> warnings = [];
         if (Rows.FirstOrDefault(row => row.IsFull) is { } full)
@@ -47,6 +49,14 @@ internal sealed record StoredQueue(string Group, TopicDescription Topic, IReadOn
         else if (letters.Length > 0 && !mayBeTakenOver && LetterTopics.FindObstacle(Group, letters, target) is { } obstacle)
         {
             warnings.Add($"Rejected records must wait for their dead letters. {obstacle}");
+        }
+        else if (target is not null && mirrors.Contains(target.Id))
+        {
+            warnings.Add($"Rejected records must wait for their dead letters. Topic '{letters}' is a mirror. Promote it.");
+        }
+        else if (target is { Config.IsSealed: true } && Rows.Any(row => row.Counts.Rejected > 0))
+        {
+            warnings.Add($"Rejected records must wait for their dead letters. Topic '{letters}' is sealed. Name another one, or unseal it.");
         }
         return new QueueStatus(Group, Topic, [.. Rows.Select(row => Describe(row, logs[row.Partition]))]) { Warnings = warnings };
     }
