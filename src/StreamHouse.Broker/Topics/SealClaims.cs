@@ -43,6 +43,9 @@ internal static class SealClaims
     public static bool IsTakenOver(TopicConfig config, string owner) =>
         Read(config[Name], config.IsSealed).Exists(c => c.Owner == owner && c.TakesOver);
 
+    /// <summary>Whether a topic has been sealed ever since any mirror took it over.</summary>
+    public static bool IsTakenOver(TopicConfig config) => Read(config[Name], config.IsSealed).Exists(static c => c.TakesOver);
+
     /// <summary>Gives a topic the seal and the claims of the topic whose name it takes.</summary>
     public static TopicConfig Carry(TopicConfig from, TopicConfig to)
     {

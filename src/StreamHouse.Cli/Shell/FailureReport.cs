@@ -72,7 +72,7 @@ internal readonly record struct FailureReport(int ExitCode, string Message, stri
             ? $"Offsets {start} to {failure.HighWatermark} can be read. --from-beginning starts at the first."
             : $"List the available offsets with 'streamctl offsets {failure.Topic ?? "NAME"}'.",
         StreamHouseErrorCode.NotEnoughReplicas => "Find the missing replicas with 'streamctl partition replicas --under-replicated'.",
-        StreamHouseErrorCode.TopicReadOnly => "Write to the cluster where the topic is writable, or see 'streamctl mirror promote --help'.",
+        StreamHouseErrorCode.TopicReadOnly => "Use the cluster where the topic is writable, or see 'streamctl mirror promote --help'.",
         StreamHouseErrorCode.UnknownMirror when !failure.Message.Contains("mirror status", StringComparison.Ordinal) =>
             "List the links and the mirrors with 'streamctl mirror status'.",
         StreamHouseErrorCode.KeyMoved => "Leave out --partition, --partitioner and --keep-partitions.",

@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Recovery;
 using StreamHouse.Records.Partitioning;
@@ -36,6 +37,23 @@ public sealed class QueueFeatureTests
         (await q.DescribeAsync()).Counts.Dead.ShouldBe(1);
         await q.Queues.DeleteAsync("g", null, Ct);
     }
+
+    [Fact]
+    public void Sealed_topic_delivers_until_a_mirror_takes_it_over() => QueueRig.Run("", async q =>
+    {
+        await q.SendAsync("a b");
+        await ClaimAsync(SealStep.Hold);
+        List<Delivery> held = await q.ExpectAsync("a", max: 1);
+
+        await ClaimAsync(SealStep.TakeOver);
+
+        (await Should.ThrowAsync<BrokerException>(() => q.TakeAsync(waitMs: 1000))).Code.ShouldBe(BrokerErrorCode.TopicReadOnly);
+        await q.SettleAsync(Accept, held);
+        await ClaimAsync(SealStep.Release);
+        await q.ExpectAsync("b");
+
+        Task ClaimAsync(SealStep step) => q.ConfigureAsync("t", SealClaims.Name, SealClaims.Format("west", SealClaims.TurnOf(1, step)));
+    });
 
     [Fact]
     public void Scheduled_record_outlives_the_retention_but_an_abandoned_one_expires() => QueueRig.Run("streamhouse.delay.max.ms=60000", async q =>

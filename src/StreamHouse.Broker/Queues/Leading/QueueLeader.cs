@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Queues.State;
 using StreamHouse.Broker.Remote;
+using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
@@ -29,6 +30,11 @@ internal sealed class QueueLeader(
 
     private static TakenRecords Refused(TopicPartition partition, BrokerException failure) =>
         new(partition) { Error = failure.Code, Message = failure.Message };
+
+    // The other cluster delivers the same backlog. Workers can still settle what they hold.
+    private static BrokerException TakenOver(string topic) => new(
+        BrokerErrorCode.TopicReadOnly,
+        $"A promoted mirror has taken over '{topic}', so its queues deliver nothing here. Receive from that cluster, or reset streamhouse.sealed.");
 
     private static TakenRecords[] WithoutGaps(TakenRecords?[] taken)
     {
@@ -80,7 +86,11 @@ internal sealed class QueueLeader(
             while (reached < opened.Length && !room.IsComplete)
             {
                 int i = reached++;
-                if (opened[i].Queue is { } queue && queue.MayHaveWork())
+                if (opened[i].Queue?.Writer is { Config.IsSealed: true } writer && SealClaims.IsTakenOver(writer.Config))
+                {
+                    taken[i] = Refused(writer.Partition, TakenOver(writer.Topic));
+                }
+                else if (opened[i].Queue is { } queue && queue.MayHaveWork())
                 {
                     taken[i] = await new PartitionTake(queue, reader, room).RunAsync();
                     commits[i] = QueuePartition.Unchanged;
