@@ -31,7 +31,7 @@ public sealed record BrokerOptions
 
     /// <summary>
     /// Largest size of a batch's records after decompression, in bytes. Producers of larger batches get an error. Checking a batch needs that much
-    /// memory. 1 MiB to 2 GiB.
+    /// memory. Stored batches of up to 64 MiB stay readable. 1 MiB to 2 GiB.
     /// </summary>
     [Range(1 << 20, int.MaxValue)]
     public int DecompressedBatchBytesMax { get; init; } = RecordBatchReader.DefaultDecompressedBytesMax;

@@ -25,7 +25,7 @@ public sealed class RecordBatchBuilder : IDisposable
     public RecordBatchBuilder(int initialBytes = InitialBytesDefault)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(initialBytes);
-        _buffer = ArrayPool<byte>.Shared.Rent(Math.Max(initialBytes, RecordBatchLayout.Records));
+        _buffer = ScratchArrays.Rent(Math.Max(initialBytes, RecordBatchLayout.Records));
     }
 
     /// <summary>Records added since the last <see cref="Reset"/>.</summary>
@@ -154,7 +154,7 @@ public sealed class RecordBatchBuilder : IDisposable
         _buffer = [];
         if (buffer.Length > 0)
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            ScratchArrays.Return(buffer);
         }
 
         _compressed?.Dispose();
@@ -248,10 +248,10 @@ public sealed class RecordBatchBuilder : IDisposable
     private void Grow(int bytes)
     {
         ObjectDisposedException.ThrowIf(_buffer.Length == 0, this);
-        byte[] larger = ArrayPool<byte>.Shared.Rent((int)Math.Min(Math.Max(bytes, _buffer.Length * 2L), Array.MaxLength));
+        byte[] larger = ScratchArrays.Rent((int)Math.Min(Math.Max(bytes, _buffer.Length * 2L), Array.MaxLength));
         _buffer.AsSpan(0, _at).CopyTo(larger);
         byte[] old = _buffer;
         _buffer = larger;
-        ArrayPool<byte>.Shared.Return(old);
+        ScratchArrays.Return(old);
     }
 }

@@ -19,10 +19,10 @@ public sealed class RecordBatchReader : IDisposable
     {
     }
 
-    internal RecordBatchReader(int decompressedBytesMax, Zstd zstd)
+    internal RecordBatchReader(int decompressedBytesMax, Zstd zstd, UnpackingTurns? turns = null)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(decompressedBytesMax);
-        _decompressor = new Decompressor(decompressedBytesMax, zstd);
+        _decompressor = new Decompressor(decompressedBytesMax, zstd, turns);
     }
 
     /// <summary>

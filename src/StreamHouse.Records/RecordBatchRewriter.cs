@@ -77,6 +77,13 @@ public sealed class RecordBatchRewriter(int decompressedBytesMax) : IDisposable
         return copy;
     }
 
+    /// <summary>Ends the use of the last result. Frees the buffers if they are large.</summary>
+    internal void Clear()
+    {
+        _plain.Clear();
+        _compressed.Clear();
+    }
+
     /// <summary>Frees the buffers and the codec state.</summary>
     public void Dispose()
     {

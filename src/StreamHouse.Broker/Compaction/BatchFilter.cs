@@ -14,7 +14,7 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
     public const int StepBytes = 512 << 10;
 
     private readonly KeyMap _keys = new(services.Merging.Buffers, services.Options.KeyMapBytesMax, state.CleanableEnd - state.CompactedOffset);
-    private readonly RecordBatchReader _reader = new(services.DecompressedBytesMax);
+    private readonly RecordBatchReader _reader = ServerReaders.OfLogs(services.DecompressedBytesMax);
     private readonly RecordBatchRewriter _rewriter = new(services.DecompressedBytesMax);
     private bool[] _keep = [];
 
@@ -42,8 +42,7 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
             bool isDirty = batch.NextOffset > state.CompactedOffset && batch.BaseOffset < End && !batch.IsControl;
             bytes += isDirty && !aborted.Contains(batch) ? MapRecords(batch) : batch.Bytes.Length;
         }
-        batches = batches[walker.NextPosition..];
-        return bytes;
+        return EndStep(ref batches, walker.NextPosition, bytes);
     }
 
     /// <summary>
@@ -67,8 +66,7 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
                 bytes += FilterRecords(batch, nowMs, output);
             }
         }
-        batches = batches[walker.NextPosition..];
-        return bytes;
+        return EndStep(ref batches, walker.NextPosition, bytes);
     }
 
     public void Dispose()
@@ -80,6 +78,15 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
 
     private static bool IsCommitMarker(in Record record) =>
         ControlRecord.TryParse(record, out ControlRecord marker) == RecordBatchError.None && marker.Type == ControlRecordType.Commit;
+
+    // A pass pauses between its steps, and other readers may wait for the memory of a large batch.
+    private long EndStep(ref ReadOnlyMemory<byte> batches, int position, long bytes)
+    {
+        _reader.Clear();
+        _rewriter.Clear();
+        batches = batches[position..];
+        return bytes;
+    }
 
     private int MapRecords(in RecordBatchView batch)
     {

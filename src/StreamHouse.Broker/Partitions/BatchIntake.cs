@@ -115,7 +115,7 @@ internal sealed class BatchIntake(BatchValidator validator, BufferPool buffers, 
 
         private RecordBatchBuilder? _builder;
 
-        public RecordBatchReader Reader { get; } = new(decompressedBytesMax);
+        public RecordBatchReader Reader { get; } = ServerReaders.UpTo(decompressedBytesMax);
 
         /// <summary>Copies the records into a batch with another codec. The result is valid until <see cref="Clear"/>.</summary>
         public ReadOnlySpan<byte> Compress(in RecordBatchView batch, RecordReader records, CompressionCodec codec, int level)

@@ -98,7 +98,7 @@ internal sealed class OffsetFinder(TieredReader tiered, EpochHistory epochs, Tim
     private static OffsetResult? SearchTail(IReadablePartition partition, OffsetQuery query, long timestampMs, out PartitionStatus status)
     {
         List<TailBatch> batches = partition.RetainUntiered(out status);
-        using RecordBatchReader reader = new();
+        using RecordBatchReader reader = ServerReaders.OfLogs(RecordBatchReader.DefaultDecompressedBytesMax);
         try
         {
             long wanted = query == OffsetQuery.MaxTimestamp ? Largest(batches) : timestampMs;

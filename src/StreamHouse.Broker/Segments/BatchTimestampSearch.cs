@@ -16,7 +16,7 @@ internal static class BatchTimestampSearch
         SharedBuffer? scratch = null;
         try
         {
-            using var reader = new RecordBatchReader(decompressedBytesMax);
+            using RecordBatchReader reader = ServerReaders.OfLogs(decompressedBytesMax);
             RecordBatchError error = reader.TryOpen(cursor.Read(pool, ref scratch), out RecordReader records);
             OffsetResult? found = error == RecordBatchError.None ? Find(ref records, timestampMs, offsetMin, cursor) : null;
             error = error == RecordBatchError.None ? records.Error : error;

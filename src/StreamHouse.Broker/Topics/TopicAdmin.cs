@@ -397,8 +397,8 @@ internal sealed partial class TopicAdmin(
         {
             throw new BrokerException(
                 BrokerErrorCode.InvalidPartitions,
-                $"The server has {present} of at most {options.PartitionsMax} partitions, too many to add {added}. Raise "
-                + "Topics:PartitionsMax or delete topics.");
+                $"The server has {present} of at most {options.PartitionsMax} partitions, too many to add {added}. Delete topics, or raise "
+                + "Topics:PartitionsMax. In a small process, more memory raises it.");
         }
     }
 }

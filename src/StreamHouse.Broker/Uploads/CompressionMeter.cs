@@ -25,7 +25,7 @@ internal static class CompressionMeter
 
     private static long? Decompress(IReadOnlyList<BufferSlice> batches, int decompressedBytesMax)
     {
-        using RecordBatchReader reader = new(decompressedBytesMax);
+        using RecordBatchReader reader = ServerReaders.OfLogs(decompressedBytesMax);
         long bytes = 0;
         foreach (BufferSlice batch in batches)
         {

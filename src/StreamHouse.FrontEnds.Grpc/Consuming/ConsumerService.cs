@@ -126,13 +126,13 @@ internal sealed class ConsumerService(
         CheckedFetch fetch = new(broker, context.Caller());
         if (request.WaitMax == TimeSpan.Zero && request.Consistency == StreamHouse.Contracts.Partitions.ReadConsistency.Strong)
         {
-            return await fetch.ReadAsync(request, context.CancellationToken);
+            return await memory.ReadAsync(fetch, request, context.CancellationToken);
         }
         // Cancel waiting reads when the server stops.
         using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
         try
         {
-            return await fetch.ReadAsync(request, end.Token);
+            return await memory.ReadAsync(fetch, request, end.Token);
         }
         catch (OperationCanceledException) when (EndedByServer(context))
         {

@@ -67,7 +67,7 @@ internal sealed class Subscription(
                 ColdReader = cold,
                 Isolation = IsolationLevel.ReadCommitted,
             };
-            using FetchResult result = await new CheckedFetch(broker, _caller).ReadAsync(next, ct);
+            using FetchResult result = await memory.ReadAsync(new CheckedFetch(broker, _caller), next, ct);
             long bytes = result.Partitions.Sum(static p => (long)p.Bytes);
             _caller.Charge(QuotaKind.FetchedBytes, bytes);
             using IDisposable? copy = bytes < HeldBytesMin ? null : memory.Hold(bytes, call);

@@ -48,8 +48,9 @@ internal sealed class QueueService(IBroker broker, ConsumeOptions options, Respo
             request.HasLockMs ? QueueMessages.TimeOf(request.LockMs) : null);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
         (ReceiveResponse response, long bytes) = (new(), 0);
+        using UnpackedRoom room = new(memory);
         (ReceiptFailure?[] results, TimeSpan waited) =
-            await receiver.ReceiveAsync(terms, QueueMessages.Read(request.Settlements), memory, Add, end.Token);
+            await receiver.ReceiveAsync(terms, QueueMessages.Read(request.Settlements), memory, room, Add, end.Token);
         HttpContext http = context.GetHttpContext();
         // The message and its encoding exist side by side.
         http.Response.RegisterForDispose(memory.Hold(2 * bytes, http));

@@ -76,18 +76,28 @@ internal sealed class ConsumeEndpoint(
                     throw new BrokerException(fetch.Error, message) { Partition = partition };
                 }
                 string level = Arguments.NameOf(ReadLevels.Reached(broker, partition.Topic, start.Consistency, left));
+                using UnpackedRoom room = new(memory);
                 (long next, bool isFound) = raw
-                    ? WriteRaw(answer, context.Response, fetch, offset, level)
-                    : WriteJson(answer, topic, fetch, offset, limit, encodings, level);
-                if (!isFound && next > offset && reads < ReadsMax)
+                    ? WriteRaw(answer, context.Response, fetch, offset, level, room)
+                    : WriteJson(answer, topic, fetch, offset, limit, encodings, level, room);
+                if (!isFound && room.IsCut)
                 {
-                    // The batches were markers or aborted. The client waits for a record, so read on.
+                    result.Dispose();
+                    if (reads == ReadsMax || !await room.WaitAsync(ending.Token))
+                    {
+                        throw ResponseMemory.Refusal();
+                    }
+                }
+                if (!isFound && (next > offset || room.IsCut) && reads < ReadsMax)
+                {
+                    // The batches were markers or aborted, or the first record must wait for memory. The client waits for one, so read on.
                     offset = next;
                     continue;
                 }
 
                 // The broker's buffers are released before the response is sent, so that a slow client does not hold them.
                 using IDisposable copies = memory.Hold(answer.BytesWhileSent, context);
+                room.Dispose();
                 result.Dispose();
                 caller.Charge(QuotaKind.FetchedBytes, answer.Length);
                 code = BrokerErrorCode.None;
@@ -118,7 +128,7 @@ internal sealed class ConsumeEndpoint(
         };
         try
         {
-            return await new CheckedFetch(broker, caller).ReadAsync(request, ct);
+            return await memory.ReadAsync(new CheckedFetch(broker, caller), request, ct);
         }
         catch (OperationCanceledException e) when (lifetime.ApplicationStopping.IsCancellationRequested)
         {
@@ -126,11 +136,12 @@ internal sealed class ConsumeEndpoint(
         }
     }
 
-    private (long Next, bool IsFound) WriteRaw(PooledWriter answer, HttpResponse response, PartitionFetch fetch, long offset, string level)
+    private (long Next, bool IsFound) WriteRaw(
+        PooledWriter answer, HttpResponse response, PartitionFetch fetch, long offset, string level, UnpackedRoom room)
     {
-        using var reader = new RecordBatchReader(broker.Server.Limits.DecompressedBatchBytesMax);
+        using RecordBatchReader reader = ServerReaders.OfLogs(broker.Server.Limits.DecompressedBatchBytesMax);
         RawSink sink = new(response, answer);
-        long next = FetchedRecords.ReadInto(fetch, offset, reader, sink);
+        long next = FetchedRecords.ReadInto(fetch, offset, reader, sink, room);
         response.Headers["Streamhouse-Next-Offset"] = next.ToString(CultureInfo.InvariantCulture);
         response.Headers["Streamhouse-Topic-Id"] = fetch.Partition.Topic.Value.ToString();
         response.Headers["Streamhouse-Consistency"] = level;
@@ -138,17 +149,17 @@ internal sealed class ConsumeEndpoint(
     }
 
     private (long Next, bool IsFound) WriteJson(
-        PooledWriter answer, string topic, PartitionFetch fetch, long offset, int limit, FieldEncodings encodings, string level)
+        PooledWriter answer, string topic, PartitionFetch fetch, long offset, int limit, FieldEncodings encodings, string level, UnpackedRoom room)
     {
         using var json = new Utf8JsonWriter(answer, RecordJson.Options);
-        using var reader = new RecordBatchReader(broker.Server.Limits.DecompressedBatchBytesMax);
+        using RecordBatchReader reader = ServerReaders.OfLogs(broker.Server.Limits.DecompressedBatchBytesMax);
         json.WriteStartObject();
         json.WriteString("topic"u8, topic);
         json.WriteString("topicId"u8, fetch.Partition.Topic.Value);
         json.WriteNumber("partition"u8, fetch.Partition.Partition);
         json.WriteStartArray("records"u8);
         JsonSink sink = new(json, limit, options.FetchBytesMax, encodings);
-        long next = FetchedRecords.ReadInto(fetch, offset, reader, sink);
+        long next = FetchedRecords.ReadInto(fetch, offset, reader, sink, room);
         json.WriteEndArray();
         json.WriteNumber("nextOffset"u8, next);
         json.WriteNumber("highWatermark"u8, fetch.HighWatermark);

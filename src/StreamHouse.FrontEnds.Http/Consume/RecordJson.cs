@@ -1,8 +1,10 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
+using StreamHouse.Contracts;
 using StreamHouse.Records;
 using StreamHouse.Records.Json;
+using StreamHouse.Services.Budgets;
 
 namespace StreamHouse.FrontEnds.Http.Consume;
 
@@ -12,6 +14,12 @@ namespace StreamHouse.FrontEnds.Http.Consume;
 /// </summary>
 internal static class RecordJson
 {
+    // To escape a text at once, the writer would rent six times its size.
+    private const int PieceBytes = 64 << 10;
+
+    // Escapes and headers make JSON several times larger than its record. This is twice the default limit of a decompressed batch, or more.
+    private static readonly long RecordBytesMax = ProcessMemory.Bytes / 12;
+
     /// <summary>Leaves non-ASCII letters unescaped. That is safe because responses are never embedded in HTML.</summary>
     public static JsonWriterOptions Options { get; } = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
 
@@ -26,44 +34,67 @@ internal static class RecordJson
     /// <summary>Writes a record into an object that the caller has begun.</summary>
     public static void WriteFields(Utf8JsonWriter json, in Record record, FieldEncodings encodings, int? partition)
     {
+        long end = json.BytesCommitted + json.BytesPending + RecordBytesMax;
         if (partition is { } number)
         {
             json.WriteNumber("partition"u8, number);
         }
         json.WriteNumber("offset"u8, record.Offset);
         json.WriteNumber("timestamp"u8, record.Timestamp);
-        if (!WriteField(json, "key"u8, record.Key, encodings.Key))
+        if (!WriteField(json, "key"u8, record.Key, encodings.Key, end))
         {
             json.WriteString("keyEncoding"u8, "base64"u8);
         }
-        if (!WriteField(json, "value"u8, record.Value, encodings.Value))
+        if (!WriteField(json, "value"u8, record.Value, encodings.Value, end))
         {
             json.WriteString("valueEncoding"u8, "base64"u8);
         }
         if (record.HeaderCount > 0)
         {
-            WriteHeaders(json, record, encodings.Key);
+            WriteHeaders(json, record, encodings.Key, end);
         }
     }
 
-    private static void WriteHeaders(Utf8JsonWriter json, in Record record, FieldEncoding encoding)
+    private static void WriteHeaders(Utf8JsonWriter json, in Record record, FieldEncoding encoding, long end)
     {
         json.WriteStartArray("headers"u8);
         foreach (RecordHeaderView header in record.Headers)
         {
             json.WriteStartObject();
             json.WriteString("key"u8, header.KeyText);
-            if (!WriteField(json, "value"u8, header.Value, encoding))
+            if (!WriteField(json, "value"u8, header.Value, encoding, end))
             {
                 json.WriteString("valueEncoding"u8, "base64"u8);
             }
             json.WriteEndObject();
+            ThrowIfPast(json, end);
         }
         json.WriteEndArray();
     }
 
+    private static void WriteLongText(Utf8JsonWriter json, ReadOnlySpan<byte> name, ReadOnlySpan<byte> text, long end)
+    {
+        json.WritePropertyName(name);
+        for (; text.Length > PieceBytes; text = text[PieceBytes..])
+        {
+            json.WriteStringValueSegment(text[..PieceBytes], isFinalSegment: false);
+            ThrowIfPast(json, end);
+        }
+        json.WriteStringValueSegment(text, isFinalSegment: true);
+    }
+
+    private static void ThrowIfPast(Utf8JsonWriter json, long end)
+    {
+        if (json.BytesCommitted + json.BytesPending > end)
+        {
+            throw new BrokerException(
+                BrokerErrorCode.BatchTooLarge,
+                $"As JSON, a record has more than {RecordBytesMax} bytes, a twelfth of the server's memory. Use encoding=base64, gRPC or Kafka.");
+        }
+    }
+
     // Returns false if the bytes did not fit the encoding and were written as base64.
-    private static bool WriteField(Utf8JsonWriter json, ReadOnlySpan<byte> name, OptionalBytes bytes, FieldEncoding encoding)
+    private static bool WriteField(Utf8JsonWriter json, ReadOnlySpan<byte> name, OptionalBytes bytes, FieldEncoding encoding, long end)
     {
         if (bytes.IsNull)
         {
@@ -72,6 +103,9 @@ internal static class RecordJson
         }
         switch (encoding)
         {
+            case FieldEncoding.String when bytes.Span.Length > PieceBytes && Utf8.IsValid(bytes.Span):
+                WriteLongText(json, name, bytes.Span, end);
+                return true;
             case FieldEncoding.String when Utf8.IsValid(bytes.Span):
                 json.WriteString(name, bytes.Span);
                 return true;

@@ -28,24 +28,26 @@ internal sealed class EventWriter(EventPositions positions, FieldEncodings encod
     /// <inheritdoc cref="PooledWriter.BytesWhileSent"/>
     public long BytesWhileSent => _output.BytesWhileSent;
 
-    public void Sent() => _output.Clear();
+    /// <summary>Empties the buffer. A stream can stay open for days, so it keeps no large one.</summary>
+    public void Sent() => _output.Reset();
 
     /// <summary>Sets the partition of the next records.</summary>
     public void Begin(int index) => _index = index;
 
     public bool Take(in Record record)
     {
-        positions[_index] = record.Offset + 1;
         _line.Clear();
         _json.Reset(_line);
         RecordJson.Write(_json, record, encodings, positions.Partition(_index));
         _json.Flush();
+        positions[_index] = record.Offset + 1;
 
         // A JSON value is copied as its producer wrote it. A line break between its tokens would end the event.
         Span<byte> line = _line.WrittenSpan;
         line.Replace((byte)'\n', (byte)' ');
         line.Replace((byte)'\r', (byte)' ');
         WriteEvent(null, line);
+        _line.Reset();
         return !IsFull;
     }
 
@@ -60,7 +62,8 @@ internal sealed class EventWriter(EventPositions positions, FieldEncodings encod
             _output.Write(System.Text.Encoding.UTF8.GetBytes(kind));
         }
         _output.Write("\ndata: "u8);
-        _output.Write(data);
+        data.CopyTo(_output.GetSpan(data.Length + 2));
+        _output.Advance(data.Length);
         _output.Write("\n\n"u8);
     }
 

@@ -134,7 +134,6 @@ internal sealed class EventsEndpoint(
 
     private async Task PumpAsync(HttpContext context, TopicDescription topic, EventPositions positions, EventWriter events, CancellationToken ct)
     {
-        using var reader = new RecordBatchReader(broker.Server.Limits.DecompressedBatchBytesMax);
         Caller caller = context.Caller();
         CheckedFetch fetch = new(broker, caller);
         bool goesOn = positions.Followed.Count > 0;
@@ -147,14 +146,21 @@ internal sealed class EventsEndpoint(
                 // The client connects again, and learns the reason then.
                 return;
             }
-            goesOn = result is null || Write(context, result, positions, events, reader);
+            using UnpackedRoom room = new(memory);
+            goesOn = result is null || Write(context, result, positions, events, room);
             if (events.Pending.IsEmpty)
             {
+                if (room.IsCut)
+                {
+                    result!.Dispose();
+                    await room.WaitAsync(ct);
+                }
                 events.WriteHeartbeat();
             }
 
             // Release the broker's buffers before sending, so that a slow client does not hold them.
             using IDisposable copies = memory.Hold(events.BytesWhileSent, context);
+            room.Dispose();
             result?.Dispose();
             caller.Charge(QuotaKind.FetchedBytes, events.Pending.Length);
             await SendAsync(context, events, ct);
@@ -162,11 +168,11 @@ internal sealed class EventsEndpoint(
     }
 
     // Returns null if no memory became free, or if the caller has lost its right.
-    private static async Task<FetchResult?> TryFetchAsync(CheckedFetch fetch, FetchRequest request, CancellationToken ct)
+    private async Task<FetchResult?> TryFetchAsync(CheckedFetch fetch, FetchRequest request, CancellationToken ct)
     {
         try
         {
-            return await fetch.ReadAsync(request, ct);
+            return await memory.ReadAsync(fetch, request, ct);
         }
         catch (BrokerException e) when (e.Code is BrokerErrorCode.Overloaded or BrokerErrorCode.TopicNotAuthorized)
         {
@@ -190,8 +196,9 @@ internal sealed class EventsEndpoint(
     }
 
     // Returns false when the stream must end.
-    private bool Write(HttpContext context, FetchResult result, EventPositions positions, EventWriter events, RecordBatchReader reader)
+    private bool Write(HttpContext context, FetchResult result, EventPositions positions, EventWriter events, UnpackedRoom room)
     {
+        using RecordBatchReader reader = ServerReaders.OfLogs(broker.Server.Limits.DecompressedBatchBytesMax);
         List<PartitionElsewhere> elsewhere = [];
         for (int i = 0; i < result.Partitions.Count; i++)
         {
@@ -215,7 +222,7 @@ internal sealed class EventsEndpoint(
                 WriteError(context, fetch.Error, fetch.Message ?? $"Partition {positions.Partition(index)} cannot be read.", fetch.Partition, events);
                 return false;
             }
-            if (events.IsFull)
+            if (events.IsFull || room.IsCut)
             {
                 continue;
             }
@@ -223,7 +230,7 @@ internal sealed class EventsEndpoint(
             {
                 events.Begin(index);
                 positions.SetEpoch(index, fetch.LeaderEpoch);
-                positions[index] = FetchedRecords.ReadInto(fetch, positions[index], reader, events);
+                positions[index] = FetchedRecords.ReadInto(fetch, positions[index], reader, events, room);
             }
             catch (BrokerException e)
             {

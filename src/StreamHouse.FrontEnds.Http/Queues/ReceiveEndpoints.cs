@@ -48,11 +48,14 @@ internal static class ReceiveEndpoints
         await using Utf8JsonWriter json = new(answer, RecordJson.Options);
         json.WriteStartObject();
         json.WriteStartArray("records"u8);
-        await new QueueReceiver(broker, context.Caller(), group, broker.RequireTopic(topic)).ReceiveAsync(terms, [], memory, Write, ending.Token);
+        using UnpackedRoom room = new(memory);
+        QueueReceiver receiver = new(broker, context.Caller(), group, broker.RequireTopic(topic));
+        await receiver.ReceiveAsync(terms, [], memory, room, Write, ending.Token);
         json.WriteEndArray();
         json.WriteEndObject();
         await json.FlushAsync(CancellationToken.None);
         using IDisposable copies = memory.Hold(answer.BytesWhileSent, context);
+        room.Dispose();
         (context.Response.ContentType, context.Response.ContentLength) = ("application/json; charset=utf-8", answer.Length);
         await context.Response.Body.WriteAsync(answer.Written, context.RequestAborted);
 

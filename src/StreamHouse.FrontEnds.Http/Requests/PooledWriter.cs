@@ -1,11 +1,12 @@
 using System.Buffers;
+using StreamHouse.Records;
 
 namespace StreamHouse.FrontEnds.Http.Requests;
 
 /// <summary>A growing buffer in one pooled array.</summary>
 internal sealed class PooledWriter(int initialBytes = 4096) : IBufferWriter<byte>, IDisposable
 {
-    private byte[] _array = ArrayPool<byte>.Shared.Rent(initialBytes);
+    private byte[] _array = ScratchArrays.Rent(initialBytes);
     private int _length;
 
     public ReadOnlyMemory<byte> Written => _array.AsMemory(0, _length);
@@ -19,6 +20,17 @@ internal sealed class PooledWriter(int initialBytes = 4096) : IBufferWriter<byte
     public long BytesWhileSent => (long)_array.Length + _length;
 
     public void Clear() => _length = 0;
+
+    /// <summary>Clears the buffer, and gives back the memory by which it has grown.</summary>
+    public void Reset()
+    {
+        _length = 0;
+        if (_array.Length > 2 * initialBytes)
+        {
+            Dispose();
+            _array = ScratchArrays.Rent(initialBytes);
+        }
+    }
 
     public void Advance(int count) => _length += count;
 
@@ -39,10 +51,7 @@ internal sealed class PooledWriter(int initialBytes = 4096) : IBufferWriter<byte
         byte[] array = _array;
         _array = [];
         _length = 0;
-        if (array.Length > 0)
-        {
-            ArrayPool<byte>.Shared.Return(array);
-        }
+        ScratchArrays.Return(array);
     }
 
     private void Reserve(int sizeHint)
@@ -52,13 +61,10 @@ internal sealed class PooledWriter(int initialBytes = 4096) : IBufferWriter<byte
         {
             return;
         }
-        byte[] larger = ArrayPool<byte>.Shared.Rent(checked((int)Math.Min(Math.Max(_length + (long)wanted, _array.Length * 2L), Array.MaxLength)));
+        byte[] larger = ScratchArrays.Rent(checked((int)Math.Min(Math.Max(_length + (long)wanted, _array.Length * 2L), Array.MaxLength)));
         _array.AsSpan(0, _length).CopyTo(larger);
         byte[] old = _array;
         _array = larger;
-        if (old.Length > 0)
-        {
-            ArrayPool<byte>.Shared.Return(old);
-        }
+        ScratchArrays.Return(old);
     }
 }

@@ -203,6 +203,7 @@ internal sealed class KafkaListener : IAsyncDisposable
             return;
         }
         _services.Metrics.Connected();
+        SendBuffers.Limit(socket, _table.Count);
         _ = ServeAsync(socket, new KafkaClient(endpoint, remote, local, _access) { Stopping = _stopping.Token }, endpoint.Tls);
     }
 

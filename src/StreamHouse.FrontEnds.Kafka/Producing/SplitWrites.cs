@@ -141,7 +141,7 @@ internal sealed class SplitWrites(IBroker broker, TimeProvider clock)
         {
             return false;
         }
-        using RecordBatchReader reader = new(broker.Server.Limits.DecompressedBatchBytesMax);
+        using RecordBatchReader reader = ServerReaders.UpTo(broker.Server.Limits.DecompressedBatchBytesMax);
         if (reader.TryOpen(batch, out RecordReader records) != RecordBatchError.None)
         {
             return false;

@@ -1,9 +1,9 @@
 namespace StreamHouse.Records.Compression;
 
 /// <summary>Decompresses the records of one batch at a time into a buffer that it reuses. It never exceeds its limit, whatever the input.</summary>
-internal sealed class Decompressor(int bytesMax, Zstd zstd) : IDisposable
+internal sealed class Decompressor(int bytesMax, Zstd zstd, UnpackingTurns? turns = null) : IDisposable
 {
-    private readonly PooledBytes _output = new(bytesMax);
+    private readonly PooledBytes _output = new(bytesMax, turns);
     private ZstdDecompressor? _zstd;
 
     public Decompressor(int bytesMax)

@@ -1,21 +1,19 @@
-using System.Buffers;
-
 namespace StreamHouse.Records.Compression;
 
 /// <summary>
-/// A growing buffer from the shared pool. It accepts one byte more than its limit, so that exceeding the limit is detected exactly.
+/// A growing buffer. It accepts one byte more than its limit, so that exceeding the limit is detected exactly. With <see cref="UnpackingTurns"/>,
+/// it waits for a turn before it grows large, and keeps that until it is cleared.
 /// </summary>
 internal sealed class PooledBytes : IDisposable
 {
     private const int BytesMin = 4096;
 
-    // Larger arrays go back to the pool after use, so that one huge batch does not pin its memory for a reader's lifetime.
-    private const int KeptBytesMax = 4 * 1024 * 1024;
-
     private readonly int _capacityMax;
+    private readonly UnpackingTurns? _turns;
     private byte[] _array = [];
+    private bool _hasTurn;
 
-    public PooledBytes(int bytesMax) => _capacityMax = Math.Min(bytesMax, Array.MaxLength - 1) + 1;
+    public PooledBytes(int bytesMax, UnpackingTurns? turns = null) => (_capacityMax, _turns) = (Math.Min(bytesMax, Array.MaxLength - 1) + 1, turns);
 
     /// <summary>Bytes written so far.</summary>
     public int Length { get; private set; }
@@ -33,7 +31,9 @@ internal sealed class PooledBytes : IDisposable
     public void Clear()
     {
         Length = 0;
-        if (_array.Length > KeptBytesMax)
+
+        // One huge batch must not pin its memory for a reader's lifetime.
+        if (_hasTurn || _array.Length > ScratchArrays.PooledBytesMax)
         {
             Dispose();
         }
@@ -71,25 +71,63 @@ internal sealed class PooledBytes : IDisposable
 
     public void Dispose()
     {
-        Length = 0;
-        Return(_array);
-        _array = [];
+        (byte[] array, bool hadTurn) = (_array, _hasTurn);
+        (_array, _hasTurn, Length) = ([], false, 0);
+        if (hadTurn)
+        {
+            _turns!.End(array);
+        }
+        else
+        {
+            ScratchArrays.Return(array);
+        }
     }
 
     private void Grow(int bytes)
     {
+        if (_turns is not null && bytes > UnpackingTurns.FreeBytes)
+        {
+            GrowInTurn(bytes, _turns);
+            return;
+        }
+
         long doubled = Math.Max(_array.Length * 2L, BytesMin);
-        byte[] larger = ArrayPool<byte>.Shared.Rent((int)Math.Min(Math.Max(bytes, doubled), Array.MaxLength));
-        _array.AsSpan(0, Length).CopyTo(larger);
-        Return(_array);
-        _array = larger;
+        ScratchArrays.Return(MoveTo(ScratchArrays.Rent((int)Math.Min(Math.Max(bytes, doubled), _capacityMax))));
     }
 
-    private static void Return(byte[] array)
+    private void GrowInTurn(int bytes, UnpackingTurns turns)
     {
-        if (array.Length > 0)
+        if (!_hasTurn)
         {
-            ArrayPool<byte>.Shared.Return(array);
+            // The pool's array must not become a turn's, and a turn must end even if there is no memory for a larger array.
+            byte[] left = turns.Begin();
+            try
+            {
+                ScratchArrays.Return(MoveTo(left.Length >= bytes ? left : AllocateFor(bytes)));
+                _hasTurn = true;
+            }
+            finally
+            {
+                if (!_hasTurn)
+                {
+                    turns.End(left);
+                }
+            }
         }
+        else
+        {
+            MoveTo(AllocateFor(bytes));
+        }
+    }
+
+    // Few and large steps leave little garbage.
+    private byte[] AllocateFor(int bytes) => GC.AllocateUninitializedArray<byte>((int)Math.Min(Math.Max(bytes, _array.Length * 3L), _capacityMax));
+
+    // Returns the former array.
+    private byte[] MoveTo(byte[] larger)
+    {
+        Span.CopyTo(larger);
+        (byte[] former, _array) = (_array, larger);
+        return former;
     }
 }

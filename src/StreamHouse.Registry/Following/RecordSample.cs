@@ -19,7 +19,7 @@ internal static class RecordSample
     public static async Task<string?> FindUnknownAsync(IBroker broker, TopicId topic, Catalog catalog, CancellationToken ct)
     {
         Side[] sides = [new(isKey: false), new(isKey: true)];
-        using RecordBatchReader reader = new(broker.Server.Limits.DecompressedBatchBytesMax);
+        using RecordBatchReader reader = ServerReaders.OfLogs(broker.Server.Limits.DecompressedBatchBytesMax);
         foreach ((int partition, PartitionStatus log) in (await broker.Partitions.ReadAsync(topic, ct)).Index()
             .Where(static p => p.Item.HighWatermark > p.Item.LogStartOffset).Take(PartitionsMax))
         {
@@ -27,6 +27,7 @@ internal static class RecordSample
             using FetchResult result = await broker.Partitions.FetchAsync(new([newest], 1, BytesMax, TimeSpan.Zero) { ReadsAsFollower = true }, ct);
             ChunkReader.ThrowIfFailed(result.Partitions[0]);
             Add(result.Partitions[0], reader, sides);
+            reader.Clear();
         }
         return sides.SelectMany(static side => side.Named ?? [])
             .Where(key => !catalog.FindAll(key).Any()).Select(static key => key.ToString()).FirstOrDefault();

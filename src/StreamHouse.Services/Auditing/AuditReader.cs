@@ -71,7 +71,7 @@ internal sealed class AuditReader(IBroker broker, ResponseMemory memory)
 
     private async Task<List<AuditEntry>> ReadAsync(Caller caller, TopicPartition partition, long offset, Window window, CancellationToken ct)
     {
-        using RecordBatchReader reader = new(broker.Server.Limits.DecompressedBatchBytesMax);
+        using RecordBatchReader reader = ServerReaders.OfLogs(broker.Server.Limits.DecompressedBatchBytesMax);
         while (offset < window.End)
         {
             FetchRequest request = new([new FetchPartition(partition, offset, FetchBytes)], 1, FetchBytes, TimeSpan.FromSeconds(1))

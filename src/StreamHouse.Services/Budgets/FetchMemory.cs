@@ -23,6 +23,8 @@ internal sealed class FetchMemory(long limitBytes, TimeProvider clock) : IFetchB
     private readonly long _createdAt = clock.GetTimestamp();
     private long _held;
 
+    public long LimitBytes => limitBytes;
+
     /// <summary>Bytes reserved or held.</summary>
     public long Held => Volatile.Read(ref _held);
 

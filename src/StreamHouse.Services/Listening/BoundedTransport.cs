@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using StreamHouse.Services.Logs;
 using StreamHouse.Services.Security.Limits;
 
@@ -59,6 +60,10 @@ internal sealed class BoundedTransport(string name, int connectionsMax, IConnect
     // Drop sets its flag before it reads the table, and this reads the flag after adding. So one of them sees every connection.
     private CountedConnection Track(ConnectionContext connection, IPAddress address)
     {
+        if (connection.Features.Get<IConnectionSocketFeature>() is { } accepted)
+        {
+            SendBuffers.Limit(accepted.Socket, Open);
+        }
         _connections.TryAdd(connection, true);
         Interlocked.MemoryBarrier();
         if (_dropsAll)

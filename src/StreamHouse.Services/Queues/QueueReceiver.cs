@@ -4,6 +4,7 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Queues;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
+using StreamHouse.Services.Budgets;
 using StreamHouse.Services.Reading;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Limits;
@@ -38,7 +39,8 @@ internal sealed class QueueReceiver(IBroker broker, Caller caller, string group,
 
     /// <summary>Settles receipts, and takes records in the same commit. The token ends when the client leaves or the server stops.</summary>
     public async Task<(ReceiptFailure?[] Results, TimeSpan Waited)> ReceiveAsync(
-        ReceiveTerms terms, IReadOnlyList<ReceiptRequest> requests, IFetchBudget memory, DeliveryWriter write, CancellationToken ct)
+        ReceiveTerms terms, IReadOnlyList<ReceiptRequest> requests, IFetchBudget memory, UnpackedRoom room, DeliveryWriter write,
+        CancellationToken ct)
     {
         Demand();
         if (terms.RecordsMax is < 1 or > ReceiptBatch.CountMax || terms.Wait < TimeSpan.Zero)
@@ -52,7 +54,7 @@ internal sealed class QueueReceiver(IBroker broker, Caller caller, string group,
         TakeTerms take = new(holder, terms.RecordsMax, caller.FitFetch(StoredBytesMax)) { Lock = terms.Lock };
         TakeRequest request = new(group, partitions, take, terms.Wait) { Settlements = receipts.Settlements, Budget = memory, FollowsTopic = true };
         using TakeResult result = await TakeAsync(request, ct);
-        Sink sink = new(group, holder, ResponseBytesMax, write);
+        Sink sink = new(group, holder, ResponseBytesMax, room, write);
         bool isSent = false;
         try
         {
@@ -71,6 +73,12 @@ internal sealed class QueueReceiver(IBroker broker, Caller caller, string group,
             await ReleaseUnsentAsync(result, holder, sink, isSent);
         }
         caller.Charge(QuotaKind.FetchedBytes, sink.Bytes);
+        if (sink.Bytes == 0 && room.IsCut)
+        {
+            // Otherwise the client would spin. The response must still report the settlements.
+            result.Dispose();
+            await ((Task)room.WaitAsync(ct).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
         return (receipts.ResultsOf(result.Settled), result.Waited);
     }
 
@@ -96,7 +104,7 @@ internal sealed class QueueReceiver(IBroker broker, Caller caller, string group,
 
     private void Deliver(TakeResult result, Sink sink)
     {
-        using RecordBatchReader reader = new(broker.Server.Limits.DecompressedBatchBytesMax);
+        using RecordBatchReader reader = ServerReaders.OfLogs(broker.Server.Limits.DecompressedBatchBytesMax);
         foreach (TakenRecords taken in result.Partitions)
         {
             sink.Read(taken, reader);
@@ -129,7 +137,7 @@ internal sealed class QueueReceiver(IBroker broker, Caller caller, string group,
     }
 
     /// <summary>Passes on the records of the taken ranges, until the response is full.</summary>
-    private sealed class Sink(string group, long holder, int bytesMax, DeliveryWriter write) : IRecordSink
+    private sealed class Sink(string group, long holder, int bytesMax, UnpackedRoom room, DeliveryWriter write) : IRecordSink
     {
         private TakenRecords _taken = null!;
         private int _range;
@@ -146,10 +154,10 @@ internal sealed class QueueReceiver(IBroker broker, Caller caller, string group,
 
         public void Read(TakenRecords taken, RecordBatchReader reader)
         {
-            if (taken.Ranges.Count > 0 && !_isFull)
+            if (taken.Ranges.Count > 0 && !_isFull && !room.IsCut)
             {
                 (_taken, _range, Reading) = (taken, 0, taken.Partition.Partition);
-                FetchedRecords.ReadInto(taken.Batches.Span, taken.Partition, new AbortedFilter([]), taken.Ranges[0].First, reader, this);
+                FetchedRecords.ReadInto(taken.Batches.Span, taken.Partition, new AbortedFilter([]), taken.Ranges[0].First, reader, this, room);
                 Reading = null;
             }
         }

@@ -2,6 +2,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
+using StreamHouse.Services.Budgets;
 
 namespace StreamHouse.Services.Reading;
 
@@ -18,34 +19,44 @@ internal static class FetchedRecords
 {
     /// <summary>Passes the committed records from <paramref name="offset"/> on to the sink.</summary>
     /// <returns>The next offset to read. It also skips markers and aborted transactions.</returns>
+    /// <remarks>The read ends before a decompressed record that <paramref name="room"/> does not admit.</remarks>
     /// <exception cref="BrokerException">
     /// <see cref="BrokerErrorCode.DataDamaged"/> or <see cref="BrokerErrorCode.UnsupportedCompression"/>. The message names the batch.
     /// </exception>
-    public static long ReadInto(PartitionFetch fetch, long offset, RecordBatchReader reader, IRecordSink sink)
+    public static long ReadInto(PartitionFetch fetch, long offset, RecordBatchReader reader, IRecordSink sink, UnpackedRoom? room = null)
     {
         using var bytes = new FetchedBytes(fetch);
-        return ReadInto(bytes.Memory.Span, fetch.Partition, new AbortedFilter(fetch.Aborted), offset, reader, sink);
+        return ReadInto(bytes.Memory.Span, fetch.Partition, new AbortedFilter(fetch.Aborted), offset, reader, sink, room);
     }
 
     /// <summary>Does the same for batches that are in memory.</summary>
     public static long ReadInto(
-        ReadOnlySpan<byte> bytes, TopicPartition partition, AbortedFilter filter, long offset, RecordBatchReader reader, IRecordSink sink)
+        ReadOnlySpan<byte> bytes, TopicPartition partition, AbortedFilter filter, long offset, RecordBatchReader reader, IRecordSink sink,
+        UnpackedRoom? room)
     {
         long next = offset;
         var batches = new RecordBatchWalker(bytes);
-        while (batches.Read())
+        try
         {
-            RecordBatchView batch = batches.Current;
-            if (!filter.Hides(batch) && !ReadBatch(batch, partition.ToString(), reader, sink, ref next))
+            while (batches.Read())
             {
-                return next;
+                RecordBatchView batch = batches.Current;
+                if (!filter.Hides(batch) && !ReadBatch(batch, partition.ToString(), reader, sink, room, ref next))
+                {
+                    return next;
+                }
+                next = Math.Max(next, batch.NextOffset);
             }
-            next = Math.Max(next, batch.NextOffset);
+        }
+        finally
+        {
+            reader.Clear();
         }
         return batches.Error == RecordBatchError.None ? next : throw Damaged(partition.ToString(), next, batches.Error);
     }
 
-    private static bool ReadBatch(RecordBatchView batch, string partition, RecordBatchReader reader, IRecordSink sink, ref long next)
+    private static bool ReadBatch(
+        RecordBatchView batch, string partition, RecordBatchReader reader, IRecordSink sink, UnpackedRoom? room, ref long next)
     {
         RecordBatchError error = reader.TryOpen(batch.Bytes, out RecordReader records);
         if (error != RecordBatchError.None)
@@ -58,6 +69,10 @@ internal static class FetchedRecords
             if (record.Offset < next)
             {
                 continue;
+            }
+            if (batch.Codec != CompressionCodec.None && room?.Admits(record.BodyBytes) == false)
+            {
+                return false;
             }
             next = record.Offset + 1;
             if (!sink.Take(record))

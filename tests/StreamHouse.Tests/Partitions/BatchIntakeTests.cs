@@ -1,9 +1,9 @@
-using System.Buffers;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
+using StreamHouse.Records.Compression;
 
 namespace StreamHouse.Tests.Partitions;
 
@@ -13,8 +13,7 @@ public class BatchIntakeTests
     [Full]
     public void Checking_a_batch_keeps_no_large_buffer()
     {
-        // Not disposed, so that its arrays are not in the pool.
-        RecordBatchBuilder builder = new();
+        using RecordBatchBuilder builder = new();
         builder.Add(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), default, new byte[40 << 20]);
         byte[] batch = builder.Build(new RecordBatchOptions { Codec = CompressionCodec.Lz4 }).ToArray();
         BufferPool pool = new(0);
@@ -24,8 +23,8 @@ public class BatchIntakeTests
 
         intake.Prepare(new AppendRequest(default, new BufferSlice(buffer, 0, batch.Length), Acks.All), TopicConfig.Default, out _).ShouldBeNull();
 
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        ArrayPool<byte>.Shared.Return(ArrayPool<byte>.Shared.Rent(64 << 20));
-        (GC.GetAllocatedBytesForCurrentThread() - before).ShouldBeLessThan(1 << 20, "the buffer is back in the pool");
+        // A large buffer belongs to a turn. Other tests may have one for a moment.
+        Eventually.True(static () => UnpackingTurns.OfProcess.Running == 0);
+        GC.KeepAlive(intake);
     }
 }

@@ -1,6 +1,9 @@
 using System.Buffers.Binary;
 using System.Net;
+using System.Net.Sockets;
+using System.Text;
 using Google.Protobuf;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
@@ -80,6 +83,88 @@ public sealed class ResponseMemoryTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_connection_that_receives_nothing_is_closed_when_its_stream_cannot_end()
+    {
+        await _rig.AppendAsync(_topic, new string('x', RecordBytes));
+        using Socket deaf = new(SocketType.Stream, ProtocolType.Tcp) { ReceiveBufferSize = 4096 };
+        await deaf.ConnectAsync(IPAddress.Loopback, _grpc.Address.Port, Ct);
+        await deaf.SendAsync(SubscriptionWithWideWindows(), Ct);
+        await Eventually.TrueAsync(() => _memory.Held >= RecordBytes && _sendClock.PendingTimers > 0);
+
+        Task<Answer> next = _http.GetAsync(Records);
+        await Eventually.TrueAsync(() => _memory.IsContested);
+        await Eventually.TrueAsync(() =>
+        {
+            _sendClock.Advance(_memory.IsContested ? TimeSpan.FromSeconds(1) : TimeSpan.Zero);
+            return !_memory.IsContested;
+        });
+
+        (await next).Text.Length.ShouldBeGreaterThan(RecordBytes);
+    }
+
+    [Fact]
+    public async Task Large_responses_of_one_front_end_leave_room_for_small_reads_and_for_other_front_ends()
+    {
+        await _rig.AppendAsync(_topic, new string('x', 100_000));
+        await _rig.AppendAsync(_topic, "small");
+        IDisposable stalled = _http.Service<ResponseMemory>().Hold(_memory.LimitBytes / 2, new DefaultHttpContext());
+
+        Task<Answer> large = _http.GetAsync(Records);
+        await Eventually.TrueAsync(() => _http.Service<ResponseMemory>().IsContested);
+
+        (await _http.GetAsync("/v1/topics/t/partitions/0/records?offset=1")).Text.ShouldContain("small");
+        (await _memory.ReserveAsync(1, TimeSpan.Zero, Ct)).ShouldBeGreaterThan(0);
+        large.IsCompleted.ShouldBeFalse();
+        stalled.Dispose();
+        (await large).Text.Length.ShouldBeGreaterThan(100_000);
+    }
+
+    [Fact]
+    public void Decompressed_records_grow_a_response_only_while_the_others_leave_room()
+    {
+        ResponseMemory responses = _http.Service<ResponseMemory>();
+        using UnpackedRoom first = new(responses), second = new(responses);
+
+        (first.Admits(RecordBytes), first.Admits(RecordBytes)).ShouldBe((true, false));
+        (second.Admits(1000), second.Admits(RecordBytes)).ShouldBe((true, false));
+
+        first.Dispose();
+        _memory.Held.ShouldBe(0);
+    }
+
+    [Theory]
+    [InlineData(Records)]
+    [InlineData("/v1/topics/t/events?from=earliest")]
+    public async Task A_large_record_of_a_small_batch_waits_for_room(string path)
+    {
+        using RecordBatchBuilder builder = new();
+        builder.Add(1000, default, Encoding.ASCII.GetBytes(new string('x', RecordBytes)));
+        (await _rig.Append(_topic, builder.Build(new RecordBatchOptions { Codec = CompressionCodec.Zstd }).ToArray())).Error.ShouldBe(default);
+        _http.Service<ResponseMemory>().Count(_memory.LimitBytes / 2);
+
+        Task reading = ReadAsync();
+        await Eventually.TrueAsync(() => _http.Service<ResponseMemory>().IsContested);
+        _http.Service<ResponseMemory>().Count(-_memory.LimitBytes / 2);
+
+        await reading.WaitAsync(Eventually.Limit, Ct);
+
+        async Task ReadAsync()
+        {
+            await using Stream response = await _http.Client.GetStreamAsync(path, Ct);
+            await response.ReadExactlyAsync(new byte[RecordBytes], Ct);
+        }
+    }
+
+    [Fact]
+    public async Task A_long_text_is_escaped_in_pieces_without_harm_to_its_characters()
+    {
+        string text = string.Concat(Enumerable.Repeat("a\"\u20ac\n\U0001F600\\", 30_000));
+        await _rig.AppendAsync(_topic, text);
+
+        ((string)(await _http.GetAsync(Records)).Json["records"]![0]!["value"]!).ShouldBe(text);
+    }
+
+    [Fact]
     public async Task A_stalled_subscription_holds_only_the_copy_of_its_records()
     {
         await _rig.AppendAsync(_topic, new string('x', RecordBytes));
@@ -135,6 +220,24 @@ public sealed class ResponseMemoryTests : IAsyncLifetime
             ((int)(await events.ReadAsync())!.Json["offset"]!).ShouldBe(i);
             _memory.Held.ShouldBeLessThan(Count * value.Length);
         }
+    }
+
+    // The bytes of an HTTP/2 client whose flow control never pauses the server, so that the socket does.
+    private static byte[] SubscriptionWithWideWindows()
+    {
+        string[] fields = [":method", "POST", ":scheme", "http", ":path", "/streamhouse.v1.ConsumerService/Subscribe", ":authority", "127.0.0.1",
+            "content-type", "application/grpc"];
+        byte[] headers = [.. fields.Chunk(2).SelectMany(static field => (byte[])[0, .. Text(field[0]), .. Text(field[1])])];
+        byte[] message = new SubscribeRequest { Topic = "t" }.ToByteArray();
+        return
+        [
+            .. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, .. Frame(4, 0, 0, [0, 4, 64, 0, 0, 0]), .. Frame(8, 0, 0, [64, 0, 0, 0]),
+            .. Frame(1, 4, 1, headers), .. Frame(0, 1, 1, [0, 0, 0, 0, (byte)message.Length, .. message]),
+        ];
+
+        static byte[] Text(string text) => [(byte)text.Length, .. Encoding.ASCII.GetBytes(text)];
+
+        static byte[] Frame(byte kind, byte flags, byte stream, byte[] body) => [0, 0, (byte)body.Length, kind, flags, 0, 0, 0, stream, .. body];
     }
 
     // Sends a request, and receives only the headers of its response.

@@ -37,7 +37,7 @@ internal sealed class KeySampler(TieredReader tiered, TimeProvider clock)
         List<BufferSlice> batches = writer.RetainSample(from, BatchesMax);
         try
         {
-            using RecordBatchReader reader = new(DecompressedBytesMax);
+            using RecordBatchReader reader = ServerReaders.UpTo(DecompressedBytesMax);
             _ = batches.TrueForAll(batch => counts.Add(batch.Span, reader));
             return batches.Count > 0;
         }
@@ -50,7 +50,7 @@ internal sealed class KeySampler(TieredReader tiered, TimeProvider clock)
     private static void Count(PartitionFetch fetch, KeyCounts counts)
     {
         using FetchedBytes bytes = new(fetch);
-        using RecordBatchReader reader = new(DecompressedBytesMax);
+        using RecordBatchReader reader = ServerReaders.UpTo(DecompressedBytesMax);
         foreach (RecordBatchView batch in new RecordBatchWalker(bytes.Memory.Span))
         {
             if (!counts.Add(batch.Bytes, reader))

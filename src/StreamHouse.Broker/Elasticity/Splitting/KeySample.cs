@@ -27,7 +27,7 @@ internal sealed class KeySample(int partitions)
     public static async Task<KeySample> TakeAsync(TopicDescription topic, IPartitions source, int decompressedBytesMax, CancellationToken ct)
     {
         KeySample sample = new(topic.Partitions);
-        using RecordBatchReader reader = new(decompressedBytesMax);
+        using RecordBatchReader reader = ServerReaders.OfLogs(decompressedBytesMax);
         foreach (PartitionStatus log in (await source.ReadAsync(topic.Id, ct)).OrderByDescending(l => l.CountFrom(0)).Take(PartitionsMax))
         {
             // The keys that an earlier split has moved are no contradiction.
@@ -49,6 +49,7 @@ internal sealed class KeySample(int partitions)
                 throw new BrokerException(fetch.Error, $"The keys of {topic.Name}/{log.Partition.Partition} cannot be sampled. {fetch.Message}");
             }
             sample.Add(fetch, from, reader);
+            reader.Clear();
         }
         return sample;
     }

@@ -102,7 +102,7 @@ internal sealed class LateAppends(
     // The parent has validated the batch.
     private List<(int Home, byte[] Batch)> Divide(ReadOnlySpan<byte> batch, int parent, TopicSplits splits)
     {
-        using RecordBatchReader reader = new(decompressedBytesMax);
+        using RecordBatchReader reader = ServerReaders.OfLogs(decompressedBytesMax);
         SortedDictionary<int, RecordBatchBuilder> builders = [];
         RecordReader records = reader.Open(batch);
         while (records.Read())

@@ -98,7 +98,7 @@ internal sealed class MergeState(
                 BrokerErrorCode.TopicReadOnly,
                 $"'{topic.Name}' was restored from an old copy. Delete it and create it again, and the other regions fill it.");
         }
-        using RecordBatchReader reader = new(decompressedBytesMax);
+        using RecordBatchReader reader = ServerReaders.OfLogs(decompressedBytesMax);
         RecordReader records = reader.Open(batch.Bytes);
         long provisional = Volatile.Read(ref _provisional);
         MergedBatch merged = new(_seenClock, decompressedBytesMax);

@@ -115,7 +115,7 @@ internal sealed record Fingerprint(long Offset, uint Checksum)
     /// <summary>Finds the last record of a batch up to an offset. A damaged batch has none, because it proves nothing about the history.</summary>
     public static Fingerprint? Find(ReadOnlySpan<byte> batch, long offset, int decompressedBytesMax)
     {
-        using RecordBatchReader reader = new(decompressedBytesMax);
+        using RecordBatchReader reader = ServerReaders.OfLogs(decompressedBytesMax);
         if (RecordBatchValidator.Validate(batch, RecordBatchOrigin.Log) != RecordBatchError.None
             || reader.TryOpen(batch, out RecordReader records) != RecordBatchError.None)
         {

@@ -99,7 +99,7 @@ internal sealed class RegionFollower(
 
     private AdmissionOutcome Merge(BufferSlice batches)
     {
-        using RecordBatchReader reader = new(decompressedBytesMax);
+        using RecordBatchReader reader = ServerReaders.OfLogs(decompressedBytesMax);
         RecordBatchWalker walker = new(batches.Span);
         long position = Position;
         try
@@ -129,6 +129,7 @@ internal sealed class RegionFollower(
         }
         finally
         {
+            reader.Clear();
             Fingerprint? last = position > Position ? Fingerprint.OfLast(batches.Span, position, decompressedBytesMax) : null;
             _reached = _reached with { Offset = Math.Max(position, Position), Last = last ?? _reached.Last };
         }

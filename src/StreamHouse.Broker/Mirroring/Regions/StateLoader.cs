@@ -60,7 +60,7 @@ internal sealed class StateLoader(LogProbe probe, MergeMemory memory)
     private long Apply(PartitionFetch fetch, long offset, MergeState state)
     {
         using FetchedBytes bytes = new(fetch);
-        using RecordBatchReader reader = new(probe.DecompressedBytesMax);
+        using RecordBatchReader reader = ServerReaders.OfLogs(probe.DecompressedBytesMax);
         foreach (RecordBatchView batch in new RecordBatchWalker(bytes.Memory.Span))
         {
             RecordReader records = batch.IsControl ? default : reader.Open(batch.Bytes);

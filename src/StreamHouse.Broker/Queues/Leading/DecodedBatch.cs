@@ -18,7 +18,7 @@ internal sealed class DecodedBatch
         _plain = Original.AsMemory(RecordBatchLayout.Records);
         if (View.Codec != CompressionCodec.None)
         {
-            using RecordBatchReader reader = new(decompressedBytesMax);
+            using RecordBatchReader reader = ServerReaders.UpTo(decompressedBytesMax);
             _plain = reader.Open(batch).Unread.ToArray();
         }
         (First, End) = (View.BaseOffset, View.NextOffset);

@@ -35,27 +35,11 @@ internal sealed class DecodedBatches(int decompressedBytesMax)
     }
 
     /// <summary>Returns null for a batch that cannot be decoded.</summary>
-    public DecodedBatch? Decode(QueuePartition queue, ReadOnlySpan<byte> bytes)
-    {
-        RecordBatchView view = new(bytes);
-        if (view.RecordCount >= RecordsMin && Find(queue, view.BaseOffset) is { } known && new RecordBatchView(known.Original).Crc == view.Crc)
-        {
-            return known;
-        }
-        try
-        {
-            DecodedBatch batch = new(bytes, decompressedBytesMax);
-            if (batch.Count >= RecordsMin)
-            {
-                Keep(queue, batch);
-            }
-            return batch;
-        }
-        catch (RecordFormatException)
-        {
-            return null;
-        }
-    }
+    public DecodedBatch? Decode(QueuePartition queue, ReadOnlySpan<byte> bytes) =>
+        Decode(queue, bytes, ServerReaders.LimitOfLogs(decompressedBytesMax));
+
+    /// <summary>Also returns null for a batch that only a server with more memory accepts. For callers that can do without its records.</summary>
+    public DecodedBatch? DecodeIfSmall(QueuePartition queue, ReadOnlySpan<byte> bytes) => Decode(queue, bytes, decompressedBytesMax);
 
     /// <summary>Frees the memory. Takes then also see what compaction has removed.</summary>
     public void Clear()
@@ -64,6 +48,30 @@ internal sealed class DecodedBatches(int decompressedBytesMax)
         {
             _kept.Clear();
             _bytes = 0;
+        }
+    }
+
+    private DecodedBatch? Decode(QueuePartition queue, ReadOnlySpan<byte> bytes, int bytesMax)
+    {
+        RecordBatchView view = new(bytes);
+        if (view.RecordCount >= RecordsMin && Find(queue, view.BaseOffset) is { } known && new RecordBatchView(known.Original).Crc == view.Crc)
+        {
+            return known;
+        }
+        try
+        {
+            DecodedBatch batch = new(bytes, bytesMax);
+
+            // A server with more memory may have accepted a batch that is too large to stay here.
+            if (batch.Count >= RecordsMin && batch.Bytes <= Math.Max(BytesMax, 2L * decompressedBytesMax))
+            {
+                Keep(queue, batch);
+            }
+            return batch;
+        }
+        catch (RecordFormatException)
+        {
+            return null;
         }
     }
 

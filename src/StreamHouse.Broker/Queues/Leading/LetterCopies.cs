@@ -205,7 +205,7 @@ internal sealed class LetterCopies(QueueServices services, IPartitions partition
         bool VisitBatch(ReadOnlySpan<byte> batch, bool isHidden)
         {
             next = new RecordBatchView(batch).NextOffset;
-            using RecordBatchReader reader = new(decompressedBytesMax);
+            using RecordBatchReader reader = ServerReaders.OfLogs(decompressedBytesMax);
             try
             {
                 for (RecordReader letters = isHidden ? default : reader.Open(batch); letters.MoveNext();)

@@ -255,7 +255,7 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
         else
         {
             queue.RecordBytes = (batch.Length / view.RecordCount) + 1;
-            room.Bytes -= _batches.Add(batch, _held, 4 * taken < view.RecordCount ? decoded ?? reader.Decoded.Decode(queue, batch) : null);
+            room.Bytes -= _batches.Add(batch, _held, 4 * taken < view.RecordCount ? decoded ?? reader.Decoded.DecodeIfSmall(queue, batch) : null);
         }
         return GoesOn;
     }

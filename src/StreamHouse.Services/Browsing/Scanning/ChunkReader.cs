@@ -28,7 +28,7 @@ internal sealed class ChunkReader(IBroker broker, Caller caller, TopicDescriptio
     // A batch of hostile values can take any time to decode or to match, and other requests wait for their turn meanwhile.
     private static readonly TimeSpan BatchTimeMax = TimeSpan.FromSeconds(20);
 
-    private readonly RecordBatchReader _reader = new(broker.Server.Limits.DecompressedBatchBytesMax);
+    private readonly RecordBatchReader _reader = ServerReaders.OfLogs(broker.Server.Limits.DecompressedBatchBytesMax);
 
     /// <summary>Fetches once, and visits the records.</summary>
     /// <param name="partition">The partition.</param>
@@ -55,7 +55,14 @@ internal sealed class ChunkReader(IBroker broker, Caller caller, TopicDescriptio
             ThrowIfFailed(fetch);
             if (fetch.Bytes > 0 || !isPolled)
             {
-                return Visit(fetch, offset, range, visit);
+                try
+                {
+                    return Visit(fetch, offset, range, visit);
+                }
+                finally
+                {
+                    _reader.Clear();
+                }
             }
         }
     }
