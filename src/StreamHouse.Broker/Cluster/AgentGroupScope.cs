@@ -34,8 +34,8 @@ internal sealed record AgentGroupScope(string Name)
             // During an upgrade, an older server can give a topic to another group.
             DeletedTopics = [.. changes.DeletedTopics, .. changes.Topics.Select(t => t.Id).Where(id => !isOwn[id])],
             Leases = [.. changes.Leases.Where(l => isOwn.GetValueOrDefault(l.Partition.Topic, known.Topics.ContainsKey(l.Partition.Topic)))],
-            Settings = changes.Settings?.Where(s => s.Key.StartsWith(Prefix, StringComparison.Ordinal))
-                .ToDictionary(s => s.Key[Prefix.Length..], s => s.Value),
+            Settings = OwnPartOf(changes.Settings),
+            ChangedSettings = OwnPartOf(changes.ChangedSettings),
         };
     }
 
@@ -56,4 +56,7 @@ internal sealed record AgentGroupScope(string Name)
             $"{TopicConfig.AgentGroupName} cannot be '{config.AgentGroup}', because this server is in "
             + $"{(Name.Length == 0 ? "the default agent group" : $"the agent group '{Name}'")}. "
             + "A topic stays in the group that created it. Remove the setting, or create the topic through a server of the other group.");
+
+    private Dictionary<string, T>? OwnPartOf<T>(IReadOnlyDictionary<string, T>? stored) =>
+        stored?.Where(s => s.Key.StartsWith(Prefix, StringComparison.Ordinal)).ToDictionary(s => s.Key[Prefix.Length..], s => s.Value);
 }

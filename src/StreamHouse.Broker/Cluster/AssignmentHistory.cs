@@ -54,7 +54,8 @@ internal sealed class AssignmentHistory(TimeProvider clock)
             DateTimeOffset now = clock.GetUtcNow();
             ImmutableDictionary<TopicPartition, AssignmentMark>.Builder marks = before.Marks.ToBuilder();
             List<Lease> newlyLed = [];
-            foreach (Lease lease in view.RowsChangedSince(before.View) ?? view.Leases)
+            List<Lease>? changed = view.RowsChangedSince(before.View);
+            foreach (Lease lease in changed ?? view.Leases)
             {
                 ClusterNode? leader = lease.Holder is { } holder ? view.Find(holder) : null;
                 ClusterNode? successor = lease.Successor is { } reserved ? view.Find(reserved) : null;
@@ -77,7 +78,7 @@ internal sealed class AssignmentHistory(TimeProvider clock)
                     newlyLed.Add(lease);
                 }
             }
-            if (view.Topics != before.View.Topics)
+            if (changed is null && view.Topics != before.View.Topics)
             {
                 marks.RemoveRange(before.Marks.Keys.Where(partition => !view.Topics.ContainsKey(partition.Topic)));
             }

@@ -105,28 +105,39 @@ public sealed class ClusterView : IClusterView
         HashSet<TopicId> deleted = [.. changes.DeletedTopics.Where(Topics.ContainsKey)];
         ImmutableDictionary<TopicPartition, Lease> leases = deleted.Count == 0
             ? _leases : _leases.RemoveRange(_leases.Keys.Where(p => deleted.Contains(p.Topic)));
-        ClusterSettings settings = changes.Settings is { } stored ? ClusterSettings.Read(stored) : Settings;
+        ClusterSettings settings = changes.Settings is { } stored ? ClusterSettings.Read(stored)
+            : changes.ChangedSettings is { } changed ? Settings.With(changed) : Settings;
         return new ClusterView(
             changes.Version, changes.Nodes, Topics.RemoveRange(deleted).SetItems(changes.Topics.Select(t => KeyValuePair.Create(t.Id, t))),
             leases.SetItems(changes.Leases.Select(l => KeyValuePair.Create(l.Partition, l))),
             settings, changes.Holders ?? [])
         {
-            Step = settings.BalancesLoad == Settings.BalancesLoad && ChangesOnlyLeaders(changes, changes.Nodes) ? Step.Next(changes.Leases) : new(),
+            Step = settings.BalancesLoad == Settings.BalancesLoad && KeepsAssignment(changes, changes.Nodes) ? Step.Next(changes) : new(),
         };
     }
 
-    /// <summary>Lists the rows whose leaders or replicas differ from an earlier view. Null if servers, topics or pins may differ too.</summary>
-    internal List<Lease>? RowsChangedSince(ClusterView before) => Step.Since(before.Step)?.Select(partition => _leases[partition]).ToList();
+    /// <summary>
+    /// Lists the rows whose leaders or replicas differ from an earlier view, and those of new quorum partitions. Null if servers or pins may differ
+    /// too, if a topic was deleted, or if there are other new partitions.
+    /// </summary>
+    internal List<Lease>? RowsChangedSince(ClusterView before) =>
+        Step.Since(before.Step, static step => step.Partitions)?.Select(partition => _leases[partition]).ToList();
+
+    /// <summary>Lists the topics that are new or changed since an earlier view. Null whenever <see cref="RowsChangedSince"/> is.</summary>
+    internal List<TopicDescription>? TopicsChangedSince(ClusterView before) =>
+        Step.Since(before.Step, static step => step.Topics)?.Select(topic => Topics[topic]).ToList();
 
     private static bool HasSamePlace((ClusterNode Before, ClusterNode After) node) =>
         (node.Before.Incarnation, node.Before.IsDraining) == (node.After.Incarnation, node.After.IsDraining)
         && node.Before.Report.Unreachable.SequenceEqual(node.After.Report.Unreachable);
 
     private bool HasSameGroupAndPin(Lease row) =>
-        FindLease(row.Partition) is { } known && known.Replicas?.SalvagedGroup is null
-        && (known.GroupId, known.PreferredAgent, known.BalancedAgent) == (row.GroupId, row.PreferredAgent, row.BalancedAgent);
+        FindLease(row.Partition) is not { } known ? row.Replicas is { SalvagedGroup: null }
+        : known.Replicas?.SalvagedGroup is null
+            && (known.GroupId, known.PreferredAgent, known.BalancedAgent) == (row.GroupId, row.PreferredAgent, row.BalancedAgent);
 
-    private bool ChangesOnlyLeaders(ClusterChanges changes, IReadOnlyList<ClusterNode> nodes) =>
-        changes.Topics.Count == 0 && changes.DeletedTopics.Count == 0 && this != Unknown && AllHolders.SequenceEqual(changes.Holders ?? [])
+    private bool KeepsAssignment(ClusterChanges changes, IReadOnlyList<ClusterNode> nodes) =>
+        changes.Topics.All(t => t.Durability == Durability.Quorum || Topics.GetValueOrDefault(t.Id)?.Partitions == t.Partitions)
+        && changes.DeletedTopics.Count == 0 && this != Unknown && AllHolders.SequenceEqual(changes.Holders ?? [])
         && changes.Leases.All(HasSameGroupAndPin) && Nodes.Count == nodes.Count && Nodes.Zip(nodes).All(HasSamePlace);
 }

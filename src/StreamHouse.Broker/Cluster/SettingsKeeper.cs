@@ -17,8 +17,7 @@ internal sealed class SettingsKeeper(ISettingStore store, ClusterFollower? clust
     // Otherwise concurrent changes could exceed the number of settings that groups may have.
     private readonly AsyncGate _groupChanges = new(1);
     private volatile ClusterSettings _own = ClusterSettings.None;
-    private long _readsBegun;
-    private long _readOfOwn;
+    private long _versionOfOwn;
 
     /// <summary>The settings as last read.</summary>
     public ClusterSettings Current => cluster?.View.Settings ?? _own;
@@ -90,16 +89,16 @@ internal sealed class SettingsKeeper(ISettingStore store, ClusterFollower? clust
         }
     }
 
-    // Of two overlapping reads, the one that began last has every change that was stored before either began.
+    // Of two overlapping reads, the one with the higher version has every change that the other has.
     private async Task ReadOwnAsync(CancellationToken ct)
     {
-        long read = Interlocked.Increment(ref _readsBegun);
-        var settings = ClusterSettings.Read(await store.ReadSettingsAsync(ct));
+        SettingChanges read = await store.ReadSettingChangesAsync(Interlocked.Read(ref _versionOfOwn), ct);
         lock (_lock)
         {
-            if (read > _readOfOwn)
+            if (read.Version > _versionOfOwn || _versionOfOwn == 0)
             {
-                (_own, _readOfOwn) = (settings, read);
+                _own = read.All is { } all ? ClusterSettings.Read(all) : _own.With(read.Changed!);
+                Interlocked.Exchange(ref _versionOfOwn, read.Version);
             }
         }
     }

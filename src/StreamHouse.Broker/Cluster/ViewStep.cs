@@ -3,34 +3,41 @@ using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Cluster;
 
-/// <summary>Links a view to the last ones that differ from it only in leaders and replicas. Immutable.</summary>
-/// <remarks>Each election changes one row, and every server reads it. Without these links, each would walk all partitions for it.</remarks>
+/// <summary>Links a view to the last ones that differ from it only in leaders, replicas, settings and new quorum partitions. Immutable.</summary>
+/// <remarks>Each election or new topic changes a few rows, and every server reads it. Without these links, each would walk all partitions for it.</remarks>
 internal sealed class ViewStep
 {
     /// <summary>Bounds the memory of a chain. A reader of an earlier chain walks all partitions once.</summary>
     private const int RowsMax = 20_000;
 
-    private ViewStep? Earlier { get; init; }
+    public TopicPartition[] Partitions { get; private init; } = [];
 
-    private TopicPartition[] Changed { get; init; } = [];
+    public TopicId[] Topics { get; private init; } = [];
+
+    private ViewStep? Earlier { get; init; }
 
     private int Rows { get; init; }
 
     /// <summary>Returns the step of the next view.</summary>
-    public ViewStep Next(IReadOnlyList<Lease> changed) =>
-        Rows > RowsMax ? new() : new() { Earlier = this, Changed = [.. changed.Select(static l => l.Partition)], Rows = Rows + changed.Count + 1 };
-
-    /// <summary>Lists the changed partitions. Null if the chain does not reach back to that step.</summary>
-    public HashSet<TopicPartition>? Since(ViewStep before)
+    public ViewStep Next(ClusterChanges changes) => Rows > RowsMax ? new() : new()
     {
-        HashSet<TopicPartition> changed = [];
+        Earlier = this,
+        Partitions = [.. changes.Leases.Select(static l => l.Partition)],
+        Topics = [.. changes.Topics.Select(static t => t.Id)],
+        Rows = Rows + changes.Leases.Count + changes.Topics.Count + 1,
+    };
+
+    /// <summary>Lists the changed partitions or topics. Null if the chain does not reach back to that step.</summary>
+    public HashSet<T>? Since<T>(ViewStep before, Func<ViewStep, T[]> changesOf)
+    {
+        HashSet<T> changed = [];
         for (ViewStep? step = this; step is not null; step = step.Earlier)
         {
             if (step == before)
             {
                 return changed;
             }
-            changed.UnionWith(step.Changed);
+            changed.UnionWith(changesOf(step));
         }
         return null;
     }

@@ -43,6 +43,8 @@ internal static partial class Log
     [LoggerMessage(Level = LogLevel.Warning, Message = "Could not read the stored members of group {Group}. They must join again. {Why}")]
     public static partial void MembershipUnreadable(ILogger logger, string group, string why);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Deleted {Offsets} expired offsets of group {Group}. Groups:OffsetsRetention sets their lifetime.")]
-    public static partial void OffsetsExpired(ILogger logger, string group, int offsets);
+    [LoggerMessage(
+        Level = LogLevel.Information,
+        Message = "Deleted {Offsets} expired offsets of {Groups} groups, such as {Group}. Groups:OffsetsRetention sets their lifetime.")]
+    public static partial void OffsetsExpired(ILogger logger, int offsets, int groups, string group);
 }

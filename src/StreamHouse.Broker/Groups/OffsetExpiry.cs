@@ -40,6 +40,7 @@ internal sealed class OffsetExpiry(
             return;
         }
         Dictionary<string, HashSet<TopicId>> unreadByGroup = new(StringComparer.Ordinal);
+        (int offsets, int groupCount, string last) = (0, 0, "");
         foreach (StoredGroup stored in (await store.ListGroupsAsync(ct)).Where(static g => !g.IsShare))
         {
             ct.ThrowIfCancellationRequested();
@@ -50,14 +51,17 @@ internal sealed class OffsetExpiry(
                     ?? ExpireUnreadAsync(group, stored, now, unreadByGroup, ct));
                 if (expired > 0)
                 {
-                    string name = GroupName.Shorten(stored.Group);
-                    Log.OffsetsExpired(logger, name, expired);
+                    (offsets, groupCount, last) = (offsets + expired, groupCount + 1, GroupName.Shorten(stored.Group));
                 }
             }
             finally
             {
                 groups.Release(group);
             }
+        }
+        if (offsets > 0)
+        {
+            Log.OffsetsExpired(logger, offsets, groupCount, last);
         }
         _unreadByGroup = unreadByGroup;
         groups.ForgetEmpty();

@@ -124,7 +124,7 @@ internal sealed class LeaseKeeper(
     private IEnumerable<PartitionWriter> OpenPartitions => partitions.All.Where(p => p.IsOpen);
 
     // The replica of a quorum partition moves and closes its writer itself.
-    private IEnumerable<PartitionWriter> LeasedPartitions => partitions.All.Where(p => !p.Durability.IsReplicated && p.IsOpen);
+    private IEnumerable<PartitionWriter> LeasedPartitions => partitions.Unreplicated.Where(p => p.IsOpen);
 
     private bool HoldsAssignedToOthers =>
         LeasedPartitions.Any(p => _assigned.TryGetValue(p.Partition, out ClusterNode? node) && node.Incarnation != leadership.Incarnation);
@@ -134,12 +134,13 @@ internal sealed class LeaseKeeper(
     // Applies topics that other processes have created, changed or deleted.
     private void Follow(ClusterView view)
     {
-        foreach (TopicDescription gone in catalog.All.Where(t => !view.Topics.ContainsKey(t.Id)).ToList())
+        List<TopicDescription>? news = view.TopicsChangedSince(_applied);
+        foreach (TopicDescription gone in news is null ? catalog.All.Where(t => !view.Topics.ContainsKey(t.Id)).ToList() : [])
         {
             catalog.Remove(gone);
             partitions.CloseDeleted(gone);
         }
-        ILookup<bool, TopicDescription> changed = view.Topics.Values
+        ILookup<bool, TopicDescription> changed = (news ?? view.Topics.Values)
             .Where(t => Find(t.Id) is not { } known || known.Partitions < t.Partitions || !known.Config.Equals(t.Config)
                 || (!Equals(known.Splits, t.Splits) && known.Splits?.IsContinuedBy(t.Splits) != false))
             .ToLookup(t => t.IsHidden);
@@ -155,14 +156,19 @@ internal sealed class LeaseKeeper(
     private void CloseLost(ClusterView view)
     {
         Guid me = leadership.Incarnation;
+        List<PartitionWriter> lost = [];
         foreach (PartitionWriter partition in LeasedPartitions)
         {
             if (view.FindLease(partition.Partition) is { } lease && lease.Holder != me && lease.Epoch >= partition.Epoch && !handOver.IsMoving(partition))
             {
-                Log.Lost(logger, partition.Topic, partition.Partition.Partition);
+                lost.Add(partition);
                 partition.Close(
                     BrokerErrorCode.Fenced, "Another process has taken the partition's lease. Retry unacknowledged records with the new leader.");
             }
+        }
+        if (lost is [var first, ..])
+        {
+            Log.Lost(logger, lost.Count, first.Topic, first.Partition.Partition);
         }
     }
 

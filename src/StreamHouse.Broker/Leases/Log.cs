@@ -7,8 +7,9 @@ internal static partial class Log
     [LoggerMessage(Level = LogLevel.Debug, Message = "Leading {Topic}/{Partition} from offset {Offset} in epoch {Epoch}")]
     public static partial void Taken(ILogger logger, string topic, int partition, long offset, long epoch);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "This server has lost the lease of {Topic}/{Partition}, and no longer leads it")]
-    public static partial void Lost(ILogger logger, string topic, int partition);
+    [LoggerMessage(
+        Level = LogLevel.Warning, Message = "This server has lost {Leases} leases, such as that of {Topic}/{Partition}, and no longer leads them")]
+    public static partial void Lost(ILogger logger, int leases, string topic, int partition);
 
     [LoggerMessage(
         Level = LogLevel.Information,

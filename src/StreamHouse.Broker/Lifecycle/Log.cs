@@ -7,8 +7,14 @@ internal static partial class Log
     [LoggerMessage(Level = LogLevel.Information, Message = "This server now does the housekeeping of the metadata and the objects for all servers.")]
     public static partial void MaintenanceTaken(ILogger logger);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Retention moved the log start of {Topic}/{Partition} from {From} to {To}.")]
+    [LoggerMessage(Level = LogLevel.Debug, Message = "Retention moved the log start of {Topic}/{Partition} from {From} to {To}.")]
     public static partial void LogStartAdvanced(ILogger logger, string topic, int partition, long from, long to);
+
+    [LoggerMessage(
+        Level = LogLevel.Information,
+        Message = "Retention has removed {Records} records from {Partitions} partitions. Last, it moved the log start of {Topic}/{Partition} "
+            + "from {From} to {To}.")]
+    public static partial void Retired(ILogger logger, long records, int partitions, string topic, int partition, long from, long to);
 
     [LoggerMessage(
         Level = LogLevel.Warning,

@@ -20,6 +20,7 @@ public sealed class RetentionWorker
     private readonly ILogger<RetentionWorker> _logger;
     private IReadOnlyDictionary<TopicPartition, long>? _kept;
     private QueuedRecords? _queued;
+    private (long Records, int Partitions, LedPartition Last, long To)? _retired;
     private bool _hasWarned;
 
     /// <summary>Creates the worker. <see cref="RunOnceAsync"/> runs it.</summary>
@@ -51,10 +52,20 @@ public sealed class RetentionWorker
     public async Task RunOnceAsync(CancellationToken ct)
     {
         DateTimeOffset now = ReadClock();
-        (_kept, _queued) = (null, null);
-        foreach (LedPartition partition in _logs.LedPartitions)
+        (_kept, _queued, _retired) = (null, null, null);
+        try
         {
-            await RetireAsync(partition, now, ct);
+            foreach (LedPartition partition in _logs.LedPartitions)
+            {
+                await RetireAsync(partition, now, ct);
+            }
+        }
+        finally
+        {
+            if (_retired is var (records, partitions, last, to))
+            {
+                Log.Retired(_logger, records, partitions, last.Topic, last.Partition.Partition, last.LogStart, to);
+            }
         }
         if (!await MayPrune(ct))
         {
@@ -171,7 +182,10 @@ public sealed class RetentionWorker
             return null;
         }
         Log.LogStartAdvanced(_logger, partition.Topic, partition.Partition.Partition, start, inForce);
-        _metrics.RecordsExpired(Math.Max(0, inForce - start));
+        long removed = Math.Max(0, inForce - start);
+        int partitions = (_retired?.Partitions ?? 0) + (_retired?.Last.Partition == partition.Partition ? 0 : 1);
+        _retired = ((_retired?.Records ?? 0) + removed, partitions, partition, inForce);
+        _metrics.RecordsExpired(removed);
         _logs.LogStartAdvanced(partition.Partition, inForce);
         return inForce;
     }

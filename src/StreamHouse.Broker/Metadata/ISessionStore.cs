@@ -110,6 +110,9 @@ public sealed record ClusterChanges(long Version, bool HasExpiredSessions)
     /// <summary>Lease rows of live topics whose epoch, holder, successor or preference has changed. Committed offsets do not count as a change.</summary>
     public IReadOnlyList<Lease> Leases { get; init; } = [];
 
-    /// <summary>All settings of the cluster. Null if the version has not changed.</summary>
+    /// <summary>All settings of the cluster. Null if the version has not changed, or if <see cref="ChangedSettings"/> is enough.</summary>
     public IReadOnlyDictionary<string, string>? Settings { get; init; }
+
+    /// <summary>The settings that have changed. A removed one has no value. Null while a server before 0.7 may read this.</summary>
+    public IReadOnlyDictionary<string, string?>? ChangedSettings { get; init; }
 }

@@ -21,6 +21,9 @@ internal sealed class LedPartitions(
 {
     private readonly ConcurrentDictionary<TopicPartition, PartitionWriter> _writers = new();
 
+    // A cluster has few of these among many quorum partitions, and walks them after each change.
+    private readonly ConcurrentDictionary<TopicPartition, PartitionWriter> _unreplicated = new();
+
     // Kept apart from the writers, because batches are also refused before this process leads the partition, and afterwards.
     private readonly ConcurrentDictionary<TopicPartition, RefusedSequences> _refused = new();
 
@@ -38,6 +41,9 @@ internal sealed class LedPartitions(
 
     /// <summary>All writers, those of hidden topics too.</summary>
     public IEnumerable<PartitionWriter> All => _writers.Select(static w => w.Value);
+
+    /// <summary>The writers that <see cref="Open(TopicDescription, Lease)"/> has opened.</summary>
+    public IEnumerable<PartitionWriter> Unreplicated => _unreplicated.Select(static w => w.Value);
 
     /// <summary>The writers that clients use.</summary>
     public IEnumerable<PartitionWriter> Visible => All.Where(static w => !w.IsHidden);
@@ -93,6 +99,10 @@ internal sealed class LedPartitions(
         {
             before.PassHeldTo(next);
             before.Close(BrokerErrorCode.Fenced, "The partition's lease has a new epoch. Retry.");
+        }
+        if (!next.Durability.IsReplicated)
+        {
+            _unreplicated[lease.Partition] = next;
         }
         Announce(_writers[lease.Partition] = next);
         return next;
@@ -197,6 +207,7 @@ internal sealed class LedPartitions(
             {
                 Leaving?.Invoke(w);
                 _writers.TryRemove(new KeyValuePair<TopicPartition, PartitionWriter>(w.Partition, w));
+                _unreplicated.TryRemove(new KeyValuePair<TopicPartition, PartitionWriter>(w.Partition, w));
             },
         };
         if (partition.Durability.UsesNodeLog)

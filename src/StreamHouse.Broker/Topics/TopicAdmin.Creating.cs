@@ -77,21 +77,27 @@ internal sealed partial class TopicAdmin
     // It plans a topic only when that is enumerated. So the topics after a failed write cost no quota.
     private IEnumerable<Creation> Plan(List<Creation> creations)
     {
-        List<Creation> earlier = [];
+        // A dry run serves none of its topics, so they all stay pending.
+        TopicCatalog pending = new(clock);
+        Queue<Creation> earlier = [];
         PlaceTopic? place = null;
         return creations.Where(creation => creation.Try(() =>
         {
             TopicDescription topic = creation.Topic = Check(creation.Asked);
-            earlier.RemoveAll(static c => c.IsServed || c.Refusal is not null);
-            ThrowIfSimilar(topic.Name, earlier.Select(static c => c.Topic));
-            ThrowIfTooMany(topic.Partitions, topic.Partitions, earlier.Sum(static c => c.Topic.Partitions));
+            while (earlier.TryPeek(out Creation? oldest) && (oldest.IsServed || oldest.Refusal is not null))
+            {
+                pending.Remove(earlier.Dequeue().Topic);
+            }
+            ThrowIfSimilar(topic.Name, pending.FindSimilar(topic.Name));
+            ThrowIfTooMany(topic.Partitions, topic.Partitions, pending.PartitionCount);
             if (DurabilityRules.Of(topic.Durability).IsReplicated)
             {
                 place ??= Replicas!.BeginPlacing();
                 creation.Placed = place(topic.Partitions, creation.Asked.Replicas);
             }
             creation.Asked.Admit?.Invoke(topic);
-            earlier.Add(creation);
+            earlier.Enqueue(creation);
+            pending.Put(topic);
         }));
     }
 

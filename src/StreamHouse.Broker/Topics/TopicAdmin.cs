@@ -70,7 +70,7 @@ internal sealed partial class TopicAdmin(
             throw new BrokerException(
                 BrokerErrorCode.TopicAlreadyExists, $"The name '{name}' is reserved for internal data, which this server keeps in its metadata.");
         }
-        ThrowIfSimilar(name, catalog.All);
+        ThrowIfSimilar(name, catalog.FindSimilar(name));
     }
 
     /// <summary>Checks a branch like a new topic, and places its replicas.</summary>
@@ -205,13 +205,13 @@ internal sealed partial class TopicAdmin(
         _stop.Dispose();
     }
 
-    private static void ThrowIfSimilar(string name, IEnumerable<TopicDescription> others)
+    private static void ThrowIfSimilar(string name, string? similar)
     {
-        if (name.AsSpan().ContainsAny('.', '_') && others.FirstOrDefault(t => TopicName.Collide(name, t.Name)) is { } similar)
+        if (similar is not null)
         {
             throw new BrokerException(
                 BrokerErrorCode.InvalidTopic,
-                $"Topic '{name}' collides with topic '{similar.Name}': names must differ in more than '.' and '_'.");
+                $"Topic '{name}' collides with topic '{similar}': names must differ in more than '.' and '_'.");
         }
     }
 

@@ -10,7 +10,7 @@ internal sealed class TopicCatalog(TimeProvider clock) : ITopicCatalog
     private readonly Lock _lock = new();
     private readonly DeletedTopics _deleted = new(clock);
     private volatile State _state = new(
-        ImmutableSortedDictionary.Create<string, TopicDescription>(StringComparer.Ordinal), ImmutableDictionary<TopicId, TopicDescription>.Empty, 0);
+        ImmutableSortedDictionary.Create<string, TopicDescription>(StringComparer.Ordinal), [], [], 0, 0);
 
     /// <summary>The catalog has a new description of a split topic. Handlers must be short.</summary>
     public event Action? SplitsChanged;
@@ -24,11 +24,14 @@ internal sealed class TopicCatalog(TimeProvider clock) : ITopicCatalog
     public int Count => _state.ByName.Count;
 
     /// <summary>Number of their partitions.</summary>
-    public int PartitionCount => All.Sum(t => t.Partitions);
+    public int PartitionCount => _state.Partitions;
 
     public TopicDescription? Find(string name) => _state.ByName.GetValueOrDefault(name);
 
     public TopicDescription? Find(TopicId id) => _state.ById.GetValueOrDefault(id);
+
+    /// <summary>Finds the name of a topic that <see cref="TopicName.Collide"/>s with this one.</summary>
+    public string? FindSimilar(string name) => _state.Spellings.GetValueOrDefault(Fold(name), []).FirstOrDefault(other => other != name);
 
     public TopicDescription? FindDeleted(string name) => _deleted.Find(name);
 
@@ -54,12 +57,19 @@ internal sealed class TopicCatalog(TimeProvider clock) : ITopicCatalog
         {
             ImmutableSortedDictionary<string, TopicDescription>.Builder byName = _state.ByName.ToBuilder();
             ImmutableDictionary<TopicId, TopicDescription>.Builder byId = _state.ById.ToBuilder();
+            (ImmutableDictionary<string, string[]> spellings, int partitions) = (_state.Spellings, _state.Partitions);
             foreach (TopicDescription topic in topics)
             {
+                TopicDescription? former = byName.GetValueOrDefault(topic.Name);
+                partitions += topic.Partitions - (former?.Partitions ?? 0);
+                if (former is null && topic.Name.AsSpan().ContainsAny('.', '_'))
+                {
+                    spellings = spellings.SetItem(Fold(topic.Name), [.. spellings.GetValueOrDefault(Fold(topic.Name), []), topic.Name]);
+                }
                 byName[topic.Name] = topic;
                 byId[topic.Id] = topic;
             }
-            _state = new State(byName.ToImmutable(), byId.ToImmutable(), _state.Version + topics.Count);
+            _state = new State(byName.ToImmutable(), byId.ToImmutable(), spellings, partitions, _state.Version + topics.Count);
         }
         if (topics.Any(static t => t.Splits is not null))
         {
@@ -75,10 +85,19 @@ internal sealed class TopicCatalog(TimeProvider clock) : ITopicCatalog
         lock (_lock)
         {
             State state = _state;
-            _state = new State(state.ByName.Remove(topic.Name), state.ById.Remove(topic.Id), state.Version + 1);
+            string folded = Fold(topic.Name);
+            string[] others = Array.FindAll(state.Spellings.GetValueOrDefault(folded, []), name => name != topic.Name);
+            _state = new State(
+                state.ByName.Remove(topic.Name), state.ById.Remove(topic.Id),
+                others.Length == 0 ? state.Spellings.Remove(folded) : state.Spellings.SetItem(folded, others),
+                state.Partitions - (Find(topic.Name)?.Partitions ?? 0), state.Version + 1);
         }
     }
 
+    private static string Fold(string name) => name.Replace('.', '_');
+
+    // Spellings has the names with '.' or '_', by their folded form. Two servers can create similar ones at the same time.
     private sealed record State(
-        ImmutableSortedDictionary<string, TopicDescription> ByName, ImmutableDictionary<TopicId, TopicDescription> ById, long Version);
+        ImmutableSortedDictionary<string, TopicDescription> ByName, ImmutableDictionary<TopicId, TopicDescription> ById,
+        ImmutableDictionary<string, string[]> Spellings, int Partitions, long Version);
 }

@@ -62,6 +62,9 @@ public sealed class ClusterSettings
     /// <summary>The rates of single servers for moves of replicas.</summary>
     public MoveThrottles Throttles { get; private init; } = MoveThrottles.None;
 
+    // The stored rows that belong to no group.
+    private ImmutableDictionary<string, string> OtherRows { get; init; } = [];
+
     /// <summary>The rate at which a leader may copy a partition to a new replica, from 1. Null if neither server has a throttle.</summary>
     public long? MoveBytesPerSecond(int leaderNodeId, int followerNodeId)
     {
@@ -77,11 +80,27 @@ public sealed class ClusterSettings
     public static ClusterSettings Read(IReadOnlyDictionary<string, string> stored)
     {
         ArgumentNullException.ThrowIfNull(stored);
-        return new ClusterSettings(None.Values.AddRange(stored.Where(s => Known.ContainsKey(s.Key))))
+        return None.With(stored!);
+    }
+
+    /// <summary>Returns the settings after changes of stored rows. A null value removes a row.</summary>
+    internal ClusterSettings With(IReadOnlyDictionary<string, string?> changes)
+    {
+        if (changes.Count == 0)
         {
-            Groups = GroupSettings.Read(stored),
-            QueueResets = stored.TryGetValue(QueueResetsName, out string? resets) ? long.Parse(resets, CultureInfo.InvariantCulture) : null,
-            Throttles = MoveThrottles.Read(stored),
+            return this;
+        }
+        ImmutableDictionary<string, string> rows = OtherRows;
+        foreach ((string name, string? value) in changes.Where(static row => !GroupSettings.IsRow(row.Key)))
+        {
+            rows = value is null ? rows.Remove(name) : rows.SetItem(name, value);
+        }
+        return new ClusterSettings(None.Values.AddRange(rows.Where(s => Known.ContainsKey(s.Key))))
+        {
+            OtherRows = rows,
+            Groups = Groups.With(changes),
+            QueueResets = rows.TryGetValue(QueueResetsName, out string? resets) ? long.Parse(resets, CultureInfo.InvariantCulture) : null,
+            Throttles = MoveThrottles.Read(rows),
         };
     }
 

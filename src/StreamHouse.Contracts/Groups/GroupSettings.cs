@@ -21,7 +21,7 @@ public sealed class GroupSettings
     /// <summary>Whether a Kafka Streams application may join below a split offset.</summary>
     public const string UnorderedSplitsName = "streamhouse.split.allow.unordered";
 
-    /// <summary>The most values of all groups together. Every server reads all of them after each change of the cluster.</summary>
+    /// <summary>The most values of all groups together. Every server keeps all of them in memory.</summary>
     public const int ValuesMax = 5000;
 
     /// <summary>The most groups with a <see cref="QueueDefaults.MarkName"/>, which does not count as a value.</summary>
@@ -31,19 +31,24 @@ public sealed class GroupSettings
 
     private readonly ImmutableDictionary<string, ImmutableDictionary<string, string>> _byGroup;
 
-    private GroupSettings(ImmutableDictionary<string, ImmutableDictionary<string, string>> byGroup) => _byGroup = byGroup;
+    // The name of a row has only a hash of its group, and a removed row has no value.
+    private readonly ImmutableDictionary<string, (string Group, string Name)> _byRow;
+
+    private GroupSettings(
+        ImmutableDictionary<string, ImmutableDictionary<string, string>> byGroup, ImmutableDictionary<string, (string, string)> byRow, int marks) =>
+        (_byGroup, _byRow, Marks) = (byGroup, byRow, marks);
 
     /// <summary>No settings.</summary>
-    public static GroupSettings None { get; } = new(ImmutableDictionary<string, ImmutableDictionary<string, string>>.Empty);
+    public static GroupSettings None { get; } = new([], [], 0);
 
     /// <summary>The groups that have a setting, in order.</summary>
     public IEnumerable<string> Groups => _byGroup.Keys.Where(group => Of(group).Count > 0).Order(StringComparer.Ordinal);
 
     /// <summary>The number of values of all groups.</summary>
-    internal int Count => _byGroup.Values.Sum(values => values.Count) - Marks;
+    internal int Count => _byRow.Count - Marks;
 
     /// <summary>The number of groups with a mark.</summary>
-    internal int Marks => _byGroup.Values.Count(values => values.ContainsKey(QueueDefaults.MarkName));
+    internal int Marks { get; }
 
     /// <summary>Returns a group's values by name. Settings that are not set are missing.</summary>
     public IReadOnlyDictionary<string, string> Of(string group) => RowsOf(group).Remove(QueueDefaults.MarkName);
@@ -53,7 +58,7 @@ public sealed class GroupSettings
 
     /// <summary>Returns a group's values with its mark.</summary>
     public ImmutableDictionary<string, string> RowsOf(string group) =>
-        _byGroup.TryGetValue(group, out ImmutableDictionary<string, string>? values) ? values : ImmutableDictionary<string, string>.Empty;
+        _byGroup.TryGetValue(group, out ImmutableDictionary<string, string>? rows) ? WithImplied(group, rows) : [];
 
     /// <summary>Returns a setting that counts milliseconds. Null if it is not set.</summary>
     internal TimeSpan? FindTime(string group, string name) =>
@@ -61,12 +66,39 @@ public sealed class GroupSettings
             ? TimeSpan.FromMilliseconds(ms) : null;
 
     /// <summary>Reads the groups' rows among the stored settings of a cluster.</summary>
-    internal static GroupSettings Read(IReadOnlyDictionary<string, string> stored) => new(
-        stored.Where(row => row.Key.StartsWith(RowPrefix, StringComparison.Ordinal))
-            .Select(row => (row.Key, Parts: Array.ConvertAll(row.Value.Split(' '), Uri.UnescapeDataString)))
-            .Where(row => row.Parts is [{ } group, { } name, _] && row.Key == KeyOf(group, name))
-            .GroupBy(row => row.Parts[0], row => KeyValuePair.Create(row.Parts[1], row.Parts[2]))
-            .ToImmutableDictionary(group => group.Key, group => WithImplied(group.Key, group.ToImmutableDictionary())));
+    internal static GroupSettings Read(IReadOnlyDictionary<string, string> stored) => None.With(stored!);
+
+    /// <summary>Whether a stored row of the cluster's settings belongs to a group.</summary>
+    internal static bool IsRow(string name) => name.StartsWith(RowPrefix, StringComparison.Ordinal);
+
+    /// <summary>Returns the settings after changes of stored rows. A null value removes a row.</summary>
+    internal GroupSettings With(IReadOnlyDictionary<string, string?> changes)
+    {
+        if (!changes.Keys.Any(IsRow))
+        {
+            return this;
+        }
+        (var byGroup, var byRow, int marks) = (_byGroup.ToBuilder(), _byRow.ToBuilder(), Marks);
+        foreach ((string row, string? text) in changes.Where(static change => IsRow(change.Key)))
+        {
+            if (byRow.Remove(row, out (string Group, string Name) former))
+            {
+                byGroup[former.Group] = byGroup[former.Group].Remove(former.Name);
+                if (byGroup[former.Group].IsEmpty)
+                {
+                    byGroup.Remove(former.Group);
+                }
+                marks -= former.Name == QueueDefaults.MarkName ? 1 : 0;
+            }
+            if (Array.ConvertAll(text?.Split(' ') ?? [], Uri.UnescapeDataString) is [{ } group, { } name, { } value] && row == KeyOf(group, name))
+            {
+                byRow[row] = (group, name);
+                byGroup[group] = byGroup.GetValueOrDefault(group, []).SetItem(name, value);
+                marks += name == QueueDefaults.MarkName ? 1 : 0;
+            }
+        }
+        return new GroupSettings(byGroup.ToImmutable(), byRow.ToImmutable(), marks);
+    }
 
     /// <summary>Returns the rows that store changes of a group. A null value removes a setting.</summary>
     internal static Dictionary<string, string?> ToRows(string group, IReadOnlyDictionary<string, string?> changes) => changes.ToDictionary(

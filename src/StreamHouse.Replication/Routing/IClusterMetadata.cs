@@ -41,5 +41,5 @@ internal sealed class SqlPlainVariants(ISqlExecutor sql) : IPlainVariants
         sql.ReadAsync(s => ShareGroupSql.ListAllMembers(s, groups.Contains), ct);
 
     private static ImmutableSortedDictionary<string, string> SettingsOf(SqlSession session, TopicId topic) =>
-        (TopicSql.List(session).Find(t => t.Id == topic) ?? throw TopicSql.Unknown(topic)).Config.Overrides;
+        TopicSql.Require(session, topic).Config.Overrides;
 }

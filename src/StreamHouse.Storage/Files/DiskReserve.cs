@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Microsoft.Win32.SafeHandles;
 using StreamHouse.Storage.Files.Systems;
 
@@ -12,6 +13,8 @@ internal sealed class DiskReserve(DurableFiles files, string path)
     public const long BytesMax = 8 << 20;
 
     private const int StepBytes = 1 << 20;
+    private const int NoiseBytes = 64 << 10;
+    private const int ProbeBytes = 16;
 
     private readonly Lock _gate = new();
     private long _bytes;
@@ -78,13 +81,29 @@ internal sealed class DiskReserve(DurableFiles files, string path)
                 using SafeFileHandle file = files.Open(path, FileMode.OpenOrCreate, FileAccess.ReadWrite);
                 while (_bytes < BytesMax)
                 {
-                    files.Extend(file, _bytes + StepBytes, path);
+                    Fill(file);
                     _bytes += StepBytes;
                 }
             }
             catch (IOException)
             {
                 // Keep what could be reserved. A disk that fails shows in the writes of the database itself.
+            }
+        }
+    }
+
+    // On ZFS, fallocate reserves nothing, and a file system that compresses stores no zeros. Random bytes take up space on all of them.
+    private void Fill(SafeFileHandle file)
+    {
+        byte[] noise = new byte[NoiseBytes];
+        for (long position = _bytes; position < _bytes + StepBytes; position += noise.Length)
+        {
+            // A reserve of an earlier start stays as it is. Rewriting it would need free space where blocks are copied on write.
+            if (RandomAccess.Read(file, noise.AsSpan(0, ProbeBytes), position + NoiseBytes - ProbeBytes) < ProbeBytes
+                || !noise.AsSpan(0, ProbeBytes).ContainsAnyExcept((byte)0))
+            {
+                RandomNumberGenerator.Fill(noise);
+                files.Write(file, noise, position, path);
             }
         }
     }

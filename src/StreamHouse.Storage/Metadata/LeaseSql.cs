@@ -18,7 +18,7 @@ internal static class LeaseSql
         "UPDATE partition_leases AS l SET epoch = epoch + 1, holder = @me, successor = NULL, reserved_until = NULL, changed = @version";
 
     // A taker without the tail would give its offsets to other records.
-    private const string NoQuorum = "topic_id NOT IN (SELECT id FROM topics WHERE durability = 'quorum')";
+    private const string NoQuorum = "NOT EXISTS (SELECT 1 FROM topics q WHERE q.id = topic_id AND q.durability = 'quorum')";
 
     // Only local topics keep a tail in the node log.
     private const string TakeWithTail =
@@ -146,8 +146,8 @@ internal static class LeaseSql
     public static List<Lease> ListHeldBy(SqlSession session, Guid incarnation) =>
         session.Query($"{WithTopic} WHERE l.holder = @holder AND t.deleted_at IS NULL", Any, ("@holder", incarnation));
 
-    public static List<Lease> ListChanged(SqlSession session, long since) =>
-        session.Query($"{WithTopic} WHERE l.changed > @since AND t.deleted_at IS NULL ORDER BY l.topic_id, l.partition", Any, ("@since", since));
+    public static List<Lease> ListChanged(SqlSession session, long since) => session.Query(
+        $"{WithTopic} WHERE {ClusterVersion.IsNewer("l.changed")} AND t.deleted_at IS NULL ORDER BY l.topic_id, l.partition", Any, ("@since", since));
 
     public static List<Lease> List(SqlSession session) => session.Query($"{WithTopic} ORDER BY l.topic_id, l.partition", Any);
 

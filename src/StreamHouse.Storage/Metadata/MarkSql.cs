@@ -10,6 +10,7 @@ internal static class MarkSql
     public static ChangeMarks Read(SqlSession session) => new(
         Hash(session, "SELECT max(changed) || ' topics' FROM topics UNION ALL SELECT version || ' rights' FROM access_version "
             + $"UNION ALL SELECT name || '=' || value FROM cluster_settings WHERE name <> '{ServerStarts.Name}' "
+            + $"AND name NOT LIKE '{SettingJournal.Prefix}%' "
             + "UNION ALL SELECT revision || ' schemas' FROM registry WHERE revision > 0"),
         Hash(session, "SELECT count(*) || ' ' || sum(end_offset + log_start_offset + compacted_offset + replicas_revision) FROM partition_leases "
             + "UNION ALL SELECT count(*) || ' ids ' || sum(version) FROM transactional_ids"),

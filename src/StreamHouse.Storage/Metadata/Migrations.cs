@@ -14,7 +14,7 @@ internal static class Migrations
         FirstTables, ConsumerGroups, Checks, DeletedGroups, Milestones, GroupMembers, Compression, ProducerStates, Fleet, Memberships, Drains,
         DeletedObjects, Merging, SessionFaults, Usage, References, Access, PartitionTransactions,
         TransactionalIds, Compaction, OffsetTurns, Owner, Repairs, ImplicitTransactions, BrokerIds, RaftClusters, Quorums, Checkpoints,
-        Regions, Splits, Balancing, Registry, Queues, PartitionsView,
+        Regions, Splits, Balancing, Registry, Queues, PartitionsView, ChangeIndexes,
     ];
 
     /// <summary>The schema version of this program.</summary>
@@ -37,6 +37,9 @@ internal static class Migrations
 
     /// <summary>The first version with queues.</summary>
     public static int WithQueues => Array.IndexOf(Steps, Queues) + 1;
+
+    /// <summary>The first version whose servers keep the <see cref="SettingJournal"/>.</summary>
+    public static int WithChangeIndexes => Array.IndexOf(Steps, ChangeIndexes) + 1;
 
     /// <summary>The tables of the current schema.</summary>
     public static string[] TableNames(SqlDialect dialect) =>
@@ -654,6 +657,14 @@ internal static class Migrations
             made_at          bigint NOT NULL,
             PRIMARY KEY (agent_group, number))
         """,
+    ];
+
+    // Without these, each new topic costs a scan of all topics and leases.
+    private static string[] ChangeIndexes(SqlDialect d) =>
+    [
+        "CREATE INDEX topics_changed ON topics (changed)",
+        "CREATE INDEX topics_deleted_name ON topics (name) WHERE deleted_at IS NOT NULL",
+        "CREATE INDEX partition_leases_changed ON partition_leases (changed)",
     ];
 
     // Only operators read this view. It leaves out the CoordinatorTopic, and names a single server as streamctl does.

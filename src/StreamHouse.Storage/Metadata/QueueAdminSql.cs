@@ -102,12 +102,16 @@ internal static class QueueAdminSql
         session.Scalar("SELECT 1 FROM queue_groups WHERE group_id = @group", ("@group", group)) is not null;
 
     /// <summary>Adds to <see cref="ClusterSettings.QueueResets"/>. Its row also tells the servers that there are queues.</summary>
-    public static void CountResets(SqlSession session, string name, int resets) => session.Execute(
-        """
-        INSERT INTO cluster_settings (name, value) VALUES (@name, '1')
-        ON CONFLICT (name) DO UPDATE SET value = CAST(CAST(cluster_settings.value AS bigint) + @resets AS text)
-        """,
-        ("@name", name), ("@resets", resets));
+    public static void CountResets(SqlSession session, string name, int resets)
+    {
+        session.Execute(
+            """
+            INSERT INTO cluster_settings (name, value) VALUES (@name, '1')
+            ON CONFLICT (name) DO UPDATE SET value = CAST(CAST(cluster_settings.value AS bigint) + @resets AS text)
+            """,
+            ("@name", name), ("@resets", resets));
+        SettingJournal.Note(session, [name]);
+    }
 
     public static void DeleteRows(SqlSession session, string group, TopicId topic)
     {

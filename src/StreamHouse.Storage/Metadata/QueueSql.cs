@@ -48,7 +48,7 @@ internal static class QueueSql
         {
             throw Unknown();
         }
-        return new QueueLoad(found, ReadPages(session, key), session.Scalar("SELECT version FROM membership")!.Value);
+        return new QueueLoad(found, ReadPages(session, key), ClusterVersion.Read(session));
     }
 
     /// <summary>The rows of a deleted topic stay for a while. They take no write, because its leader may not know of the deletion yet.</summary>

@@ -74,6 +74,7 @@ internal static class SessionSql
         HolderSql.Register(session, process, registered);
         BrokerIdSql.Assign(session, process, number, registered);
         SettingSql.AddStart(session, process.Incarnation);
+        SettingJournal.TryBegin(session);
         return number;
     }
 
@@ -224,15 +225,21 @@ internal static class SessionSql
         return new ClusterChanges(rows[0].Version, groups.Length > 0) { GroupsWithExpired = groups };
     }
 
-    public static ClusterChanges ReadChanges(SqlSession session, long since) => ReadVersion(session) with
+    public static ClusterChanges ReadChanges(SqlSession session, long since)
     {
-        Nodes = ListNodes(session),
-        Holders = HolderSql.List(session),
-        Topics = TopicSql.ListChanged(session, since),
-        DeletedTopics = since == 0 ? [] : TopicSql.ListDeletedSince(session, since),
-        Leases = LeaseSql.ListChanged(session, since),
-        Settings = SettingSql.Read(session),
-    };
+        ClusterChanges seen = ReadVersion(session);
+        SettingChanges settings = SettingSql.ReadChanges(session, since, seen.Version);
+        return seen with
+        {
+            Nodes = ListNodes(session),
+            Holders = HolderSql.List(session),
+            Topics = TopicSql.ListChanged(session, since),
+            DeletedTopics = since == 0 ? [] : TopicSql.ListDeletedSince(session, since),
+            Leases = LeaseSql.ListChanged(session, since),
+            Settings = settings.All,
+            ChangedSettings = settings.Changed,
+        };
+    }
 
     // Processes renew their sessions at least three times in a time-to-live. If less than a third is left, the store may have been away, and sessions of
     // running processes may have expired. So the process's steady time restarts, even if its own session has not expired.

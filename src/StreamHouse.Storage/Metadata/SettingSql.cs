@@ -16,15 +16,23 @@ internal static class SettingSql
     /// <summary>Adds a process to the <see cref="ServerStarts"/>. The caller has locked the cluster's version.</summary>
     public static void AddStart(SqlSession session, Guid incarnation) => WriteStarts(session, ServerStarts.Extend(ReadStarts(session), incarnation));
 
-    public static string? ReadStarts(SqlSession session) => ReadWithStarts(session).GetValueOrDefault(ServerStarts.Name);
+    public static string? ReadStarts(SqlSession session) => Find(session, ServerStarts.Name);
+
+    public static string? Find(SqlSession session, string name) =>
+        session.Query("SELECT value FROM cluster_settings WHERE name = @name", static row => row.Text(0), ("@name", name)).SingleOrDefault();
+
+    /// <summary>Reads the settings that have changed between two versions of the cluster, or else all.</summary>
+    public static SettingChanges ReadChanges(SqlSession session, long since, long version) =>
+        SettingJournal.TryRead(session, since, version) is { } changed ? new(version, null, changed) : new(version, Read(session), null);
 
     public static void WriteStarts(SqlSession session, string starts) => session.Execute(
         "INSERT INTO cluster_settings (name, value) VALUES (@name, @value) ON CONFLICT (name) DO UPDATE SET value = excluded.value",
         ("@name", ServerStarts.Name),
         ("@value", starts));
 
-    public static Dictionary<string, string> ReadWithStarts(SqlSession session) =>
-        session.Query("SELECT name, value FROM cluster_settings", row => KeyValuePair.Create(row.Text(0), row.Text(1))).ToDictionary(StringComparer.Ordinal);
+    public static Dictionary<string, string> ReadWithStarts(SqlSession session) => session.Query(
+        $"SELECT name, value FROM cluster_settings WHERE name NOT LIKE '{SettingJournal.Prefix}%'",
+        row => KeyValuePair.Create(row.Text(0), row.Text(1))).ToDictionary(StringComparer.Ordinal);
 
     public static int Change(SqlSession session, IReadOnlyDictionary<string, string?> changes)
     {
@@ -38,6 +46,7 @@ internal static class SettingSql
             }
             BalanceSql.FollowSetting(session, name, value, version);
         }
+        SettingJournal.Note(session, changes.Keys);
         return changes.Count;
     }
 }

@@ -192,6 +192,10 @@ public sealed partial class SqlMetadataStore : IMetadataStore, IOwnerStore, IAcc
         await _sql.ReadAsync(SettingSql.ReadWithStarts, ct);
 
     /// <inheritdoc/>
+    public Task<SettingChanges> ReadSettingChangesAsync(long since, CancellationToken ct) =>
+        _sql.ReadAsync(s => SettingSql.ReadChanges(s, since, ClusterVersion.Read(s)), ct);
+
+    /// <inheritdoc/>
     public Task ChangeSettingsAsync(IReadOnlyDictionary<string, string?> changes, CancellationToken ct) =>
         _sql.WriteAsync(s => SettingSql.Change(s, changes), ct);
 

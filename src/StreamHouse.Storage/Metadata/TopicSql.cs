@@ -74,10 +74,13 @@ internal static class TopicSql
         ("@group", agentGroup), ("@object", objectId)) is not null;
 
     public static List<TopicDescription> ListChanged(SqlSession session, long since) => SplitSql.AddTo(
-        session, session.Query($"SELECT {Columns} FROM topics WHERE deleted_at IS NULL AND changed > @since ORDER BY name", Map, ("@since", since)));
+        session,
+        session.Query(
+            $"SELECT {Columns} FROM topics WHERE deleted_at IS NULL AND {ClusterVersion.IsNewer("changed")} ORDER BY name", Map, ("@since", since)));
 
-    public static List<TopicId> ListDeletedSince(SqlSession session, long since) =>
-        session.Query("SELECT id FROM topics WHERE deleted_at IS NOT NULL AND changed > @since", row => new TopicId(row.Guid(0)), ("@since", since));
+    public static List<TopicId> ListDeletedSince(SqlSession session, long since) => session.Query(
+        $"SELECT id FROM topics WHERE deleted_at IS NOT NULL AND {ClusterVersion.IsNewer("changed")}",
+        row => new TopicId(row.Guid(0)), ("@since", since));
 
     public static List<TopicId> ListDeleted(SqlSession session) =>
         session.Query(

@@ -36,13 +36,16 @@ public sealed class SettingsKeeperTests
     private sealed class SlowStore : ISettingStore
     {
         private Dictionary<string, string> _settings = [];
+        private long _version;
 
         public Task ReadsEnd { get; set; } = Task.CompletedTask;
 
-        public async Task<IReadOnlyDictionary<string, string>> ReadSettingsAsync(CancellationToken ct)
+        public Task<IReadOnlyDictionary<string, string>> ReadSettingsAsync(CancellationToken ct) => throw new NotSupportedException();
+
+        public async Task<SettingChanges> ReadSettingChangesAsync(long since, CancellationToken ct)
         {
             ct.ThrowIfCancellationRequested();
-            IReadOnlyDictionary<string, string> read = _settings;
+            SettingChanges read = new(_version, _settings, null);
             await ReadsEnd;
             return read;
         }
@@ -50,6 +53,7 @@ public sealed class SettingsKeeperTests
         public Task ChangeSettingsAsync(IReadOnlyDictionary<string, string?> changes, CancellationToken ct)
         {
             _settings = changes.ToDictionary(change => change.Key, change => change.Value!);
+            _version++;
             return Task.CompletedTask;
         }
     }

@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Quorum.Replicas;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Tests.Support;
@@ -26,6 +27,27 @@ public sealed class ViewStepTests
     }
 
     [Fact]
+    public void A_new_quorum_topic_costs_the_same_among_a_hundred_times_the_partitions()
+    {
+        Cost(20_000).ShouldBeLessThan(2 * Cost(200));
+
+        static long Cost(int partitions)
+        {
+            (AssignmentHistory history, ReplicaTally tally) = (new(new ManualTimeProvider()), new());
+            ClusterView view = ClusterView.Unknown.Apply(
+                Changes([.. Enumerable.Range(0, partitions).Select(p => Row(p, epoch: 1))]) with { Topics = [Topic] });
+            return Allocations.Of(() =>
+            {
+                (ClusterView before, TopicDescription topic) = (view, Topic with { Id = new(Guid.NewGuid()), Partitions = 1 });
+                view = view.Apply(Changes(Row(0, 1) with { Partition = new(topic.Id, 0) }) with { Version = view.Version + 1, Topics = [topic] });
+                view.TopicsChangedSince(before).ShouldNotBeNull().ShouldHaveSingleItem().ShouldBeSameAs(topic);
+                history.At(view).Marks.Count.ShouldBe(++partitions);
+                new Placement(view, tally.Count(view)).LoadOf(1).ShouldBe(partitions);
+            });
+        }
+    }
+
+    [Fact]
     public void After_any_other_change_it_looks_at_all_rows()
     {
         ClusterChanges[] others =
@@ -34,7 +56,7 @@ public sealed class ViewStepTests
             Changes() with { Nodes = [Nodes[0] with { IsDraining = true }, .. Nodes[1..]] },
             Changes() with { Nodes = [Nodes[0] with { Report = new(null, [Nodes[1].Incarnation]) }, .. Nodes[1..]] },
             Changes() with { Holders = [Holders[0] with { Address = "moved:1" }, .. Holders[1..]] },
-            Changes() with { Topics = [Topic] },
+            Changes() with { Topics = [Topic with { Id = new(Guid.NewGuid()), Durability = Durability.Object }] },
             Changes() with { DeletedTopics = [Topic.Id] },
             Changes(Row(3, 2) with { GroupId = 99 }),
             Changes(Row(3, 1) with { PreferredAgent = "n2" }),
@@ -58,7 +80,7 @@ public sealed class ViewStepTests
             time.Advance(TimeSpan.FromSeconds(1));
             nodes = random.Next(10) > 0 ? nodes : [.. Nodes.Where(_ => random.Next(3) > 0)];
             ClusterChanges changes = Changes(Row(random.Next(Topic.Partitions), version)) with { Version = version, Nodes = nodes };
-            (linked, unlinked) = (linked.Apply(changes), unlinked.Apply(changes with { Topics = [Topic] }));
+            (linked, unlinked) = (linked.Apply(changes), unlinked.Apply(changes with { DeletedTopics = [new(Guid.NewGuid())] }));
             if (random.Next(2) == 0)
             {
                 stepping.At(linked).Marks.ShouldBe(walking.At(unlinked).Marks, ignoreOrder: true);

@@ -31,6 +31,22 @@ public class RetentionWorkerTests
     }
 
     [Fact]
+    public async Task A_pass_logs_one_line_for_all_partitions()
+    {
+        await using LifecycleRig rig = await LifecycleRig.StartAsync();
+        List<LedPartition> led = [];
+        foreach (string topic in new[] { "a", "b", "c" })
+        {
+            led.Add(Led(await RunAsync(rig, topic, 0, 10), OneMinute, 10));
+        }
+
+        rig.Clock.Advance(TimeSpan.FromMinutes(2));
+        await Worker(rig, new Directory([.. led])).RunOnceAsync(LifecycleRig.Ct);
+
+        rig.Log.Lines.Where(line => line.Level > LogLevel.Debug).ShouldHaveSingleItem().Text.ShouldContain("30 records from 3 partitions");
+    }
+
+    [Fact]
     public async Task A_wall_clock_that_jumps_expires_nothing_until_it_has_been_steady_for_an_hour()
     {
         await using LifecycleRig rig = await LifecycleRig.StartAsync();
@@ -191,15 +207,17 @@ public class RetentionWorkerTests
         logs.Told.ShouldBe([(lease.Partition, 2)]);
     }
 
-    private static async Task<Lease> RunAsync(LifecycleRig rig, params long[] offsets)
+    private static Task<Lease> RunAsync(LifecycleRig rig, params long[] offsets) => RunAsync(rig, "t", offsets);
+
+    private static async Task<Lease> RunAsync(LifecycleRig rig, string topic, params long[] offsets)
     {
-        Lease lease = await rig.LedAsync();
+        Lease lease = await rig.LedAsync(topic);
         for (int i = 1; i < offsets.Length; i++)
         {
             SliceCommit slice = new(
                 lease.Partition, lease.Epoch, offsets[i - 1], offsets[i], 64, 500, rig.Clock.GetUtcNow().ToUnixTimeMilliseconds(),
                 offsets[i] - offsets[i - 1], []);
-            await rig.Metadata.CommitAsync(new ObjectCommit(Guid.NewGuid(), $"{i}", 1000, LifecycleRig.Me, [slice]), LifecycleRig.Ct);
+            await rig.Metadata.CommitAsync(new ObjectCommit(Guid.NewGuid(), $"{topic}{i}", 1000, LifecycleRig.Me, [slice]), LifecycleRig.Ct);
         }
         return lease;
     }

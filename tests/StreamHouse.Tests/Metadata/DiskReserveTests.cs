@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Files.Systems;
 
@@ -22,6 +23,19 @@ public sealed class DiskReserveTests : IDisposable
         reserve.Refill();
 
         new FileInfo(Path).Length.ShouldBe(DiskReserve.BytesMax);
+    }
+
+    [Fact]
+    public void The_reserve_takes_up_space_where_files_are_compressed_and_a_restart_keeps_it()
+    {
+        File.WriteAllBytes(Path, new byte[DiskReserve.BytesMax / 2]);
+        new DiskReserve(DurableFiles.ForThisSystem(), Path).Refill();
+        byte[] first = File.ReadAllBytes(Path);
+
+        new DiskReserve(DurableFiles.ForThisSystem(), Path).Refill();
+
+        BrotliEncoder.TryCompress(first, new byte[first.Length * 9 / 10], out _, quality: 1, window: 24).ShouldBeFalse();
+        File.ReadAllBytes(Path).AsSpan().SequenceEqual(first).ShouldBeTrue();
     }
 
     [Fact]

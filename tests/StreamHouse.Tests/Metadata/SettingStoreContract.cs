@@ -3,6 +3,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Schemas;
 using StreamHouse.Contracts.Security;
+using StreamHouse.Storage.Metadata;
 
 namespace StreamHouse.Tests.Metadata;
 
@@ -20,6 +21,39 @@ public abstract class SettingStoreContract : MetadataStoreContract
 
         (await Store.ReadChangesAsync(before, Ct)).Settings.ShouldBe(new Dictionary<string, string> { ["a"] = "3" });
         (await Store.ReadSettingsAsync(Ct)).ShouldBe(new Dictionary<string, string> { ["a"] = "3" });
+    }
+
+    [Fact]
+    public async Task A_process_reads_only_the_changed_settings_unless_it_is_far_behind()
+    {
+        await Store.ChangeSettingsAsync(new Dictionary<string, string?> { ["a"] = "1", ["b"] = "2", ["c"] = "3" }, Ct);
+        long before = (await Store.ReadSettingChangesAsync(0, Ct)).Version;
+
+        await Store.ChangeSettingsAsync(new Dictionary<string, string?> { ["a"] = "4" }, Ct);
+        await Store.ChangeSettingsAsync(new Dictionary<string, string?> { ["b"] = null }, Ct);
+
+        ClusterChanges changes = await Store.ReadChangesAsync(before, Ct);
+        changes.Settings.ShouldBeNull();
+        changes.ChangedSettings.ShouldBe(new Dictionary<string, string?> { ["a"] = "4", ["b"] = null });
+        await Task.WhenAll(Enumerable.Range(0, SettingJournal.VersionsMax + 10)
+            .Select(_ => Store.ChangeSettingsAsync(new Dictionary<string, string?> { ["a"] = "5" }, Ct)));
+        (await Store.ReadChangesAsync(before, Ct)).Settings.ShouldBe(new Dictionary<string, string> { ["a"] = "5", ["c"] = "3" }, ignoreOrder: true);
+        (await Sql.ReadAsync(s => s.Scalar("SELECT count(*) FROM cluster_settings")!.Value, Ct)).ShouldBeLessThan(SettingJournal.VersionsMax + 5);
+    }
+
+    [Fact]
+    public async Task Beside_a_server_of_the_last_release_all_settings_are_read()
+    {
+        await Store.RegisterSessionAsync(Process(1, "old", "bucket") with { Version = "0.6.0" }, Ttl, Ct);
+        await Store.ChangeSettingsAsync(new Dictionary<string, string?> { ["a"] = "1" }, Ct);
+        long before = (await Store.ReadChangesAsync(0, Ct)).Version;
+
+        // That release notes no changes.
+        await Sql.WriteAsync(s => ClusterVersion.Raise(s) + s.Execute("UPDATE cluster_settings SET value = '2' WHERE name = 'a'"), Ct);
+        (await Store.ReadChangesAsync(before, Ct)).Settings.ShouldNotBeNull()["a"].ShouldBe("2");
+        await Store.RegisterSessionAsync(Process(2, "old", "bucket") with { Version = "0.7.0" }, Ttl, Ct);
+
+        (await Store.ReadChangesAsync(before, Ct)).Settings.ShouldNotBeNull()["a"].ShouldBe("2");
     }
 
     [Fact]

@@ -80,7 +80,7 @@ public sealed class SqliteFileTests : IDisposable
             ];
             string[] undo =
             [
-                "DROP VIEW partitions",
+                "DROP VIEW partitions", "DROP INDEX topics_changed", "DROP INDEX topics_deleted_name", "DROP INDEX partition_leases_changed",
                 "DELETE FROM partition_leases WHERE group_id = 2", "DROP TABLE deleted_groups", "DROP TABLE membership", "DROP TABLE agents",
                 "DROP TABLE cluster_settings", "DROP INDEX objects_deleted", "DROP TABLE maintenance",
                 "DROP TABLE transactional_ids", "DROP TABLE staged_offsets", "DROP TABLE aborted_transactions",

@@ -46,17 +46,6 @@ public abstract class DurableFilesContract(Platform platform) : IDisposable
     }
 
     [Fact]
-    public void Extending_keeps_the_content()
-    {
-        using SafeFileHandle file = _files.Open(PathOf("a"), FileMode.OpenOrCreate, FileAccess.ReadWrite);
-        _files.Write(file, [7], 0, "a");
-
-        _files.Extend(file, 100_001, "a");
-
-        Read("a").ShouldBe([7, .. new byte[100_000]]);
-    }
-
-    [Fact]
     public void A_file_that_is_being_created_is_locked_and_never_replaces_another()
     {
         using (_files.CreateLocked(PathOf("a"), 100))

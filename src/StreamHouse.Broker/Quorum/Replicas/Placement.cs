@@ -17,23 +17,32 @@ internal sealed class Placement
     private readonly List<Site> _active = [];
 
     public Placement(ClusterView view)
+        : this(view, view.Leases.Select(l => l.Replicas).OfType<ReplicaSet>().Select(replicas => (replicas, 1)))
+    {
+    }
+
+    /// <param name="view">The cluster.</param>
+    /// <param name="placed">Its partitions, as <see cref="ReplicaTally"/> counts them.</param>
+    public Placement(ClusterView view, IEnumerable<(ReplicaSet Replicas, int Partitions)> placed)
     {
         foreach (ReplicaHolder holder in view.Holders.Where(h => h.State == HolderState.Active))
         {
             _active.Add(_sites[holder.Id] = new Site(holder, view.FindServerOf(holder.Id) is { IsDraining: false }));
         }
-        foreach (ReplicaSet replicas in view.Leases.Select(l => l.Replicas).OfType<ReplicaSet>())
+        foreach ((ReplicaSet replicas, int partitions) in placed)
         {
-            Count(replicas);
+            Count(replicas, partitions);
         }
     }
 
     /// <summary>Counts a partition that this instance has not placed.</summary>
-    public void Count(ReplicaSet replicas)
+    public void Count(ReplicaSet replicas) => Count(replicas, 1);
+
+    private void Count(ReplicaSet replicas, int partitions)
     {
         List<int> counted = [];
-        replicas.WantedHolders().ForEach(holder => Add(counted, holder));
-        _sites.GetValueOrDefault(replicas.Preferred)?.Leads += 1;
+        replicas.WantedHolders().ForEach(holder => Add(counted, holder, partitions));
+        _sites.GetValueOrDefault(replicas.Preferred)?.Leads += partitions;
     }
 
     /// <summary>Spreads the next partitions among themselves first.</summary>
@@ -119,11 +128,11 @@ internal sealed class Placement
         return _active.Where(s => !holders.Contains(s.Holder.Id)).MinBy(s => (!s.Runs, s.Holder.AgentId != agent, CostOf(s, others), s.Load));
     }
 
-    private void Add(List<int> holders, int holder)
+    private void Add(List<int> holders, int holder, int partitions = 1)
     {
         if (_sites.TryGetValue(holder, out Site? site))
         {
-            site.Load++;
+            site.Load += partitions;
             foreach (int other in holders)
             {
                 site.Partners.Add(other);

@@ -17,6 +17,8 @@ internal sealed class ReplicaRules(
     private static readonly TimeSpan HoldersWait = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(50);
 
+    private readonly ReplicaTally _tally = new();
+
     /// <inheritdoc/>
     public bool IsDefault => clusterSize is not null && cluster.View is var view && FindOlder(view) is null && CountActive(view) > 0;
 
@@ -75,7 +77,7 @@ internal sealed class ReplicaRules(
     public PlaceTopic BeginPlacing()
     {
         ClusterView view = RequireHolders();
-        Placement placement = new(view);
+        Placement placement = new(view, _tally.Count(view));
         return (partitions, request) =>
         {
             if (request.Lists is null)

@@ -65,7 +65,7 @@ internal sealed class ReplicaTable(QuorumServices services, IReplicaStore store)
                 corrections.Add(ReplicaChange.Of(row, row.Replicas!.Correct(actual)));
             }
         }
-        foreach (TopicDescription topic in view.Topics.Values.Where(
+        foreach (TopicDescription topic in (view.TopicsChangedSince(before) ?? view.Topics.Values).Where(
             t => t.Durability == Durability.Quorum && t != before.Topics.GetValueOrDefault(t.Id)))
         {
             services.Led.Configure(topic);

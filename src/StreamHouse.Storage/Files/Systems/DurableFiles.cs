@@ -43,16 +43,6 @@ internal abstract class DurableFiles
     public virtual SafeFileHandle CreateLocked(string path, long bytes) =>
         OpenHandle(path, FileMode.CreateNew, FileAccess.Write, FileShare.None, bytes);
 
-    /// <summary>Appends zeros that take up space, until the file has this length.</summary>
-    public virtual void Extend(SafeFileHandle file, long bytes, string path)
-    {
-        byte[] zeros = new byte[64 * 1024];
-        for (long length = RandomAccess.GetLength(file); length < bytes; length += zeros.Length)
-        {
-            Write(file, zeros.AsSpan(0, (int)Math.Min(zeros.Length, bytes - length)), length, path);
-        }
-    }
-
     /// <summary>Writes all bytes. After an error any part of them may have been written.</summary>
     public virtual void Write(SafeFileHandle file, ReadOnlySpan<byte> data, long position, string path) => RandomAccess.Write(file, data, position);
 

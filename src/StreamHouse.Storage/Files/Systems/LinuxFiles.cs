@@ -42,8 +42,6 @@ internal sealed partial class LinuxFiles : PosixFiles
 
     public override SafeFileHandle CreateLocked(string path, long bytes) => Reserved(base.CreateLocked(path, 0), bytes, path, isRequired: false);
 
-    public override void Extend(SafeFileHandle file, long bytes, string path) => Reserve(file, bytes, path, isRequired: true);
-
     public override void Write(SafeFileHandle file, ReadOnlySpan<byte> data, long position, string path)
     {
         if (TryWrite(file, data, position) is not 0 and int error)

@@ -15,7 +15,8 @@ internal sealed class SharedChanges
         ClusterChanges now = await store.ReadChangesAsync(_history.Count == 0 ? 0 : _history[^1].Version, CancellationToken.None);
         if (now.Nodes is not null)
         {
-            _history.Add(now);
+            // A reader may skip versions, so each one gets all settings.
+            _history.Add(now with { Settings = await store.ReadSettingsAsync(CancellationToken.None), ChangedSettings = null });
         }
         List<ClusterChanges> newestFirst = _history[(_history.FindLastIndex(changes => changes.Version <= since) + 1)..];
         newestFirst.Reverse();

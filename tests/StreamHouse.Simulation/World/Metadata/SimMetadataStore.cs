@@ -80,6 +80,9 @@ internal sealed partial class SimMetadataStore(SimDatabase database, SimProcess 
     public Task<IReadOnlyDictionary<string, string>> ReadSettingsAsync(CancellationToken ct) =>
         CallAsync(nameof(ReadSettingsAsync), s => s.ReadSettingsAsync(ct), ct);
 
+    public Task<SettingChanges> ReadSettingChangesAsync(long since, CancellationToken ct) =>
+        CallAsync(nameof(ReadSettingChangesAsync), s => s.ReadSettingChangesAsync(since, ct), ct);
+
     public Task ChangeSettingsAsync(IReadOnlyDictionary<string, string?> changes, CancellationToken ct) =>
         CallAsync(nameof(ChangeSettingsAsync), s => s.ChangeSettingsAsync(changes, ct), ct);
 

@@ -1,0 +1,75 @@
+using System.Globalization;
+
+namespace StreamHouse.Storage.Metadata;
+
+/// <summary>
+/// Names the settings that the last versions of the cluster have changed, so that a server need not read all of them. Each version has a row among
+/// the settings. Servers before 0.7 write none, so the journal is used only while there is no such server.
+/// </summary>
+internal static class SettingJournal
+{
+    /// <summary>The names of all its rows begin with this.</summary>
+    public const string Prefix = "change ";
+
+    /// <summary>A reader that is further behind reads all settings.</summary>
+    public const int VersionsMax = 256;
+
+    private const int NamesMax = 500;
+
+    // Its value is the version from which the journal is complete.
+    private const string Floor = Prefix + "floor";
+
+    private const string Range = $"name >= @from AND name < @to AND name LIKE '{Prefix}%'";
+
+    /// <summary>Begins the journal if it can. The caller has raised the cluster's version.</summary>
+    public static bool TryBegin(SqlSession session)
+    {
+        if (HasOlderServer(session))
+        {
+            session.Execute("DELETE FROM cluster_settings WHERE name = @name", ("@name", Floor));
+            return false;
+        }
+        session.Execute(
+            "INSERT INTO cluster_settings (name, value) VALUES (@name, @value) ON CONFLICT (name) DO NOTHING",
+            ("@name", Floor), ("@value", ClusterVersion.Read(session).ToString(CultureInfo.InvariantCulture)));
+        return true;
+    }
+
+    /// <summary>Notes changed settings. The caller has raised the cluster's version.</summary>
+    public static void Note(SqlSession session, IEnumerable<string> names)
+    {
+        if (!TryBegin(session))
+        {
+            return;
+        }
+        long version = ClusterVersion.Read(session);
+        session.Execute(
+            """
+            INSERT INTO cluster_settings (name, value) VALUES (@name, @value)
+            ON CONFLICT (name) DO UPDATE SET value = cluster_settings.value || excluded.value
+            """,
+            ("@name", RowOf(version)), ("@value", string.Concat(names.Select(static name => name + '\n'))));
+        session.Execute($"DELETE FROM cluster_settings WHERE {Range}", ("@from", RowOf(0)), ("@to", RowOf(Math.Max(0, version - VersionsMax))));
+    }
+
+    /// <summary>Reads the settings that may have changed since a version. A removed one has no value.</summary>
+    /// <returns>Null if the caller must read all settings.</returns>
+    public static Dictionary<string, string?>? TryRead(SqlSession session, long since, long version)
+    {
+        if (since == 0 || since > version || version - since > VersionsMax
+            || !long.TryParse(SettingSql.Find(session, Floor), CultureInfo.InvariantCulture, out long floor) || since < floor
+            || HasOlderServer(session))
+        {
+            return null;
+        }
+        List<string> rows = session.Query(
+            $"SELECT value FROM cluster_settings WHERE {Range}", static row => row.Text(0), ("@from", RowOf(since + 1)), ("@to", RowOf(version + 1)));
+        string[] names = [.. rows.SelectMany(static row => row.Split('\n', StringSplitOptions.RemoveEmptyEntries)).Distinct()];
+        return names.Length > NamesMax ? null : names.ToDictionary(static name => name, name => SettingSql.Find(session, name));
+    }
+
+    private static string RowOf(long version) => string.Create(CultureInfo.InvariantCulture, $"{Prefix}{version:D19}");
+
+    private static bool HasOlderServer(SqlSession session) =>
+        SessionSql.FindOlderServer(session, "program_version LIKE '0._.%' AND program_version < '0.7'", Migrations.WithChangeIndexes) is not null;
+}
