@@ -36,4 +36,12 @@ internal static partial class Log
 
     [LoggerMessage(Level = LogLevel.Information, Message = "The object store responds again. This server takes partitions and clients again")]
     public static partial void CanUseObjectsAgain(ILogger logger);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "This server cannot reach agent '{Agent}', so agent '{Relay}' passes its requests on. Check the network: {Reason}")]
+    public static partial void Detoured(ILogger logger, string agent, string relay, string reason);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "This server reaches agent '{Agent}' again")]
+    public static partial void ReachedAgain(ILogger logger, string agent);
 }

@@ -4,7 +4,7 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Cluster;
 
 /// <summary>Links a view to the last ones that differ from it only in leaders, replicas, settings and new quorum partitions. Immutable.</summary>
-/// <remarks>Each election or new topic changes a few rows, and every server reads it. Without these links, each would walk all partitions for it.</remarks>
+/// <remarks>Every server reads each election and each new topic. Without these links, each would walk all partitions for it.</remarks>
 internal sealed class ViewStep
 {
     /// <summary>Bounds the memory of a chain. A reader of an earlier chain walks all partitions once.</summary>

@@ -39,9 +39,14 @@ internal sealed class FleetParts
             ports.Clock);
         LeaseKeeper keeper = ComposeKeeper(fleet, writes, hidden);
         BucketWatch bucket = new(core.Storage.Objects, fleet.Reads, SegmentKeys.Marker(core.Start.ClusterId), probe, ports.Clock);
+        CatchUp? catchUp = me.Capacity == 0 || (ports.Nodes is null && ports.Replicas is null) ? null
+            : new CatchUp(me.AgentId, () => follower.View, () => core.Leadership.Incarnation);
         Member = new ClusterMember(
             ports, me, fleet.Session, core.Leadership, follower, keeper, bucket, agents is null ? null : agents.FindFaultAsync, core.TopicGate,
-            core.Loops);
+            core.Loops)
+        {
+            Scanned = () => catchUp?.Observe(() => ports.Nodes?.Current, ports.Clock),
+        };
         StoreGuard guard = Member.Guard;
         ClusterAdmin admin = new(ports.Metadata, follower, keeper.History, me, ports.Clock)
         {
@@ -67,8 +72,7 @@ internal sealed class FleetParts
                 Damaged = core.Damaged,
                 Guard = guard,
                 IsJoining = () => fleet.Session.IsJoining,
-                CatchUp = me.Capacity == 0 || (ports.Nodes is null && ports.Replicas is null) ? null
-                    : new CatchUp(me.AgentId, () => follower.View, () => core.Leadership.Incarnation),
+                CatchUp = catchUp,
             },
         };
     }

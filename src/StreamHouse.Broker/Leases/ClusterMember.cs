@@ -27,6 +27,7 @@ internal sealed class ClusterMember : IAsyncDisposable
     private readonly ProcessSession _session;
     private readonly LeaseKeeper _leases;
     private readonly PeerKeeper? _peers;
+    private readonly Detours? _detours;
     private readonly StoreHealth _objects;
     private readonly TopicGate _topics;
     private readonly BackgroundLoops _loops;
@@ -60,10 +61,17 @@ internal sealed class ClusterMember : IAsyncDisposable
         _wake = new AsyncSignal(ports.Clock);
         Guard = new StoreGuard(ports, options, _session, leadership, cluster, leases, TryApplyAsync, bucket, findAgentFault, loops.Latch);
         _peers = ports.Peers is { } peers ? new PeerKeeper(peers, ports.Metadata, options, ports.Clock, _wake.Set, _logger) : null;
+        if (options.Capacity > 0 && ports.PeerCalls is IRelayedCalls calls)
+        {
+            calls.Follow(_detours = new Detours(calls, cluster, options.AgentId, ports.Clock, _logger, _stop.Token));
+        }
     }
 
     /// <summary>Makes this process step aside while it lacks a store that others have.</summary>
     public StoreGuard Guard { get; }
+
+    /// <summary>Is called after each look at the cluster.</summary>
+    public Action? Scanned { get; init; }
 
     /// <summary>The agent's permanent number, once started.</summary>
     public int NodeId { get; private set; }
@@ -183,6 +191,10 @@ internal sealed class ClusterMember : IAsyncDisposable
         try
         {
             SessionReport report = new(_objects.SinceLastWrite, _peers?.FindUnreachable() ?? []) { Fault = _objects.RecentError };
+            foreach (Guid unreachable in report.Unreachable)
+            {
+                _detours?.NoteSilence(unreachable);
+            }
             await _session.RenewAsync(report, _leases, ct);
         }
         catch (Exception e) when (e is SupersededException or ClusterOccupiedException)
@@ -202,6 +214,7 @@ internal sealed class ClusterMember : IAsyncDisposable
             await _wake.WaitAsync(_leases.Interval * (0.75 + (_ports.Random.NextDouble() / 2)));
             ct.ThrowIfCancellationRequested();
             await FollowAsync(ct);
+            Scanned?.Invoke();
             if (_moving.IsCompleted)
             {
                 _moving = _loops.RunAsync(BackgroundLoop.HandOver, MoveAsync, _stopFollowing.Token);

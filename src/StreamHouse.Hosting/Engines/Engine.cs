@@ -54,6 +54,8 @@ internal sealed class Engine : IAsyncDisposable
 
     public required AuditTopic AuditTopic { get; init; }
 
+    public required PeerRelay PeerRelay { get; init; }
+
     public required OtherAgentGroups OtherGroups { get; init; }
 
     /// <summary>Reports on the whole fleet. All listeners share it.</summary>
@@ -206,6 +208,7 @@ internal sealed class Engine : IAsyncDisposable
             Access = access,
             Registry = registry,
             AuditTopic = new AuditTopic(broker, isInFleet ? settings.Get<ClusterMembership>().AgentGroup : "", peers.AppendAuditAsync, clock),
+            PeerRelay = new PeerRelay(peers, incarnation => broker.Cluster.View?.Nodes.FirstOrDefault(n => n.Incarnation == incarnation)),
             OtherGroups = new OtherAgentGroups(stores.Metadata, isInFleet ? settings.Get<ClusterMembership>().AgentGroup : null),
             Insight = new FleetInsight(broker, new ReadinessProbe(broker, settings.Get<HttpApiOptions>().Readiness, clock), clock, peers, host.Nodes),
             Loops = loops,

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using Google.Protobuf;
 using Grpc.Core;
+using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
+using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Broker.Witnesses;
 using StreamHouse.Contracts;
@@ -22,7 +24,7 @@ namespace StreamHouse.Hosting.Peers;
 /// </summary>
 /// <param name="tls">TLS between servers. Null for clear text.</param>
 /// <param name="log">The log.</param>
-internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IReportingPeers, IAsyncDisposable
+internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRelayedCalls, IReportingPeers, IAsyncDisposable
 {
     private const int ConnectionsPerServer = 5;
 
@@ -41,6 +43,7 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
 
     private readonly ConcurrentDictionary<Guid, Peer> _peers = new();
     private readonly ByteString _sender = ByteString.CopyFrom(Guid.NewGuid().ToByteArray(bigEndian: true));
+    private volatile Detours? _detours;
 
     /// <summary>Proves to the other servers that this one belongs to the fleet. See <see cref="PeerSecret"/>.</summary>
     public string Secret { get; init; } = "";
@@ -56,6 +59,26 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
 
     /// <summary>The number of open streams of appends, to all servers.</summary>
     public int OpenStreams => _peers.Sum(static p => p.Value.OpenStreams);
+
+    public void Follow(Detours detours) => _detours = detours;
+
+    public async Task<string?> ProbeAsync(ClusterNode server, ClusterNode? relay)
+    {
+        AskWitnessRequest request = new() { Question = WitnessCodec.Encode(new WitnessQuestion(Abilities.None)) };
+        try
+        {
+            await ClientOf(server, relay).AskWitnessAsync(request, deadline: DateTime.UtcNow + WitnessTimeout);
+            return null;
+        }
+        catch (Exception e) when (e is RpcException or BrokerException or ObjectDisposedException)
+        {
+            return e is RpcException failure ? ExplainSilence(server, failure) : e.Message;
+        }
+    }
+
+    /// <summary>Sends a call of another server, for <see cref="PeerRelay"/>.</summary>
+    public Task<HttpResponseMessage> PassOnAsync(ClusterNode server, HttpRequestMessage request, CancellationToken ct) =>
+        Require(server).Http.SendAsync(request, ct);
 
     public Task<PeerAnswer> AppendAsync(ClusterNode leader, in PeerAppend append)
     {
@@ -74,11 +97,11 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
             known.Select(k => new AwaitNewsRequest.Types.KnownEnd { Partition = PeerMessages.Of(k.Partition), EndOffset = k.EndOffset }));
         try
         {
-            AwaitNewsResponse response = await Require(leader).Client.AwaitNewsAsync(
-                request, deadline: DateTime.UtcNow + wait + TimeSpan.FromSeconds(2));
+            AwaitNewsResponse response = await AskAsync(
+                leader, c => c.AwaitNewsAsync(request, deadline: DateTime.UtcNow + wait + TimeSpan.FromSeconds(2)));
             return [.. response.News.Select(PeerMessages.Of)];
         }
-        catch (Exception e) when (e is RpcException or BrokerException or ObjectDisposedException)
+        catch (BrokerException)
         {
             return null;
         }
@@ -86,7 +109,7 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
 
     /// <summary>Sends audit events to the agent that leads their topic.</summary>
     public Task AppendAuditAsync(ClusterNode leader, ReadOnlyMemory<byte> batch, CancellationToken ct) =>
-        AskAsync(leader, c => c.AppendAuditAsync(new AppendAuditRequest { Batch = UnsafeByteOperations.UnsafeWrap(batch) }, OptionsOf(ct)));
+        AskAsync(leader, c => c.AppendAuditAsync(new AppendAuditRequest { Batch = UnsafeByteOperations.UnsafeWrap(batch) }, OptionsOf(ct)), ct);
 
     public async Task<ServerReport> ReadActivityAsync(ClusterNode server, ReportQuery query)
     {
@@ -99,7 +122,8 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
         AskWitnessRequest request = new() { Question = WitnessCodec.Encode(question) };
         try
         {
-            AskWitnessResponse response = await AskAsync(witness, c => c.AskWitnessAsync(request, deadline: DateTime.UtcNow + WitnessTimeout));
+            AskWitnessResponse response = await AskAsync(
+                witness, relay: null, c => c.AskWitnessAsync(request, deadline: DateTime.UtcNow + WitnessTimeout), CancellationToken.None);
             return WitnessCodec.Decode<WitnessAnswer>(response.Answer);
         }
         catch (Exception e) when (e is BrokerException or MalformedMessageException)
@@ -114,7 +138,7 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
         CallOptions options = new(deadline: DateTime.UtcNow + ReplicasTimeout, cancellationToken: ct);
         try
         {
-            return (await AskAsync(node, c => c.AskReplicasAsync(request, options))).Answer.ToByteArray();
+            return (await AskAsync(node, c => c.AskReplicasAsync(request, options), ct)).Answer.ToByteArray();
         }
         catch (BrokerException)
         {
@@ -150,45 +174,48 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
         // No deadline: a join waits for the other members. The connection's pings find a dead server.
         AskGroupResponse response = await AskAsync(
             coordinator,
-            c => c.AskGroupAsync(new AskGroupRequest { Kind = call.GetType().Name, Call = GroupCallCodec.Encode(call) }, cancellationToken: ct));
+            c => c.AskGroupAsync(new AskGroupRequest { Kind = call.GetType().Name, Call = GroupCallCodec.Encode(call) }, cancellationToken: ct),
+            ct);
         return GroupCallCodec.Decode<T>(response.Answer);
     }
 
     public async Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(ClusterNode leader, TopicPartition partition, CancellationToken ct)
     {
         ListProducersResponse response = await AskAsync(
-            leader, c => c.ListProducersAsync(new ListProducersRequest { Partition = PeerMessages.Of(partition) }, OptionsOf(ct)));
+            leader, c => c.ListProducersAsync(new ListProducersRequest { Partition = PeerMessages.Of(partition) }, OptionsOf(ct)), ct);
         return [.. response.Producers.Select(PeerMessages.Of)];
     }
 
     public Task WriteMarkerAsync(ClusterNode leader, TopicPartition partition, TransactionMarker marker, CancellationToken ct)
     {
         WriteMarkerRequest request = PeerMessages.Of(partition, marker);
-        return Transactions?.TryWriteMarker(leader, request, AnswerTimeout, ct) ?? AskAsync(leader, c => c.WriteMarkerAsync(request, OptionsOf(ct)));
+        return StreamsTo(leader)?.TryWriteMarker(leader, request, AnswerTimeout, ct)
+            ?? AskAsync(leader, c => c.WriteMarkerAsync(request, OptionsOf(ct)), ct);
     }
 
     public async Task<int> ClaimAsync(ClusterNode coordinator, PartitionClaim claim, CancellationToken ct)
     {
         ClaimRequest request = PeerMessages.Of(claim);
-        ClaimResponse response = await (Transactions?.TryClaim(coordinator, request, ClaimTimeout, ct)
-            ?? AskAsync(coordinator, c => c.ClaimAsync(request, deadline: DateTime.UtcNow + ClaimTimeout, cancellationToken: ct)));
+        ClaimResponse response = await (StreamsTo(coordinator)?.TryClaim(coordinator, request, ClaimTimeout, ct)
+            ?? AskAsync(coordinator, c => c.ClaimAsync(request, deadline: DateTime.UtcNow + ClaimTimeout, cancellationToken: ct), ct));
         return response.Number;
     }
 
     public async Task<long> DeleteRecordsAsync(ClusterNode leader, TopicPartition partition, long offset, CancellationToken ct) => (await AskAsync(
         leader, c => c.DeleteRecordsAsync(
-            new Rpc.Peer.V1.DeleteRecordsRequest { Partition = PeerMessages.Of(partition), BeforeOffset = offset }, OptionsOf(ct)))).LogStartOffset;
+            new Rpc.Peer.V1.DeleteRecordsRequest { Partition = PeerMessages.Of(partition), BeforeOffset = offset }, OptionsOf(ct)),
+        ct)).LogStartOffset;
 
     public async Task<IReadOnlyList<TailAnswer>> ReadTailsAsync(ClusterNode leader, TailRequest request, CancellationToken ct) =>
         TailMessages.Of(await AskAsync(
-            leader, c => c.ReadTailsAsync(TailMessages.Of(request), deadline: DateTime.UtcNow + TailsTimeout, cancellationToken: ct)));
+            leader, c => c.ReadTailsAsync(TailMessages.Of(request), deadline: DateTime.UtcNow + TailsTimeout, cancellationToken: ct), ct));
 
     public async Task<OffsetAnswer> FindOffsetAsync(ClusterNode leader, OffsetQuestion question, CancellationToken ct)
     {
         // Only a search by time reads objects. Other questions must not wait as long for a frozen leader, which is soon replaced.
         TimeSpan timeout = question.Query is OffsetQuery.ByTimestamp or OffsetQuery.MaxTimestamp ? AnswerTimeout : TailsTimeout;
-        return TailMessages.Of(
-            await AskAsync(leader, c => c.FindOffsetAsync(TailMessages.Of(question), deadline: DateTime.UtcNow + timeout, cancellationToken: ct)));
+        return TailMessages.Of(await AskAsync(
+            leader, c => c.FindOffsetAsync(TailMessages.Of(question), deadline: DateTime.UtcNow + timeout, cancellationToken: ct), ct));
     }
 
     public void Forget(Func<Guid, bool> hasLeft)
@@ -211,19 +238,31 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
         return ValueTask.CompletedTask;
     }
 
-    private async Task<T> AskAsync<T>(ClusterNode leader, Func<Rpc.Peer.V1.PeerService.PeerServiceClient, AsyncUnaryCall<T>> ask)
+    private TransactionCalls? StreamsTo(ClusterNode server) => _detours?.FindRelay(server) is null ? Transactions : null;
+
+    private Task<T> AskAsync<T>(
+        ClusterNode leader, Func<Rpc.Peer.V1.PeerService.PeerServiceClient, AsyncUnaryCall<T>> ask, CancellationToken ct = default) =>
+        AskAsync(leader, _detours?.FindRelay(leader), ask, ct);
+
+    private async Task<T> AskAsync<T>(
+        ClusterNode leader, ClusterNode? relay, Func<Rpc.Peer.V1.PeerService.PeerServiceClient, AsyncUnaryCall<T>> ask, CancellationToken ct)
     {
         try
         {
-            return await ask(Require(leader).Client);
+            return await ask(ClientOf(leader, relay));
         }
         catch (RpcException e) when (e.Detail() is { } detail)
         {
             throw new BrokerException((BrokerErrorCode)(int)detail.Code, detail.Message, e);
         }
+        catch (RpcException e) when (ct.IsCancellationRequested)
+        {
+            throw new BrokerException(BrokerErrorCode.TimedOut, $"The request to {leader.Describe()} was cancelled.", e);
+        }
         catch (RpcException e)
         {
-            throw new BrokerException(BrokerErrorCode.TimedOut, $"{leader.Describe()} has not answered: {e.Status.Detail}", e);
+            _detours?.NoteSilence(leader.Incarnation);
+            throw new BrokerException(BrokerErrorCode.TimedOut, ExplainSilence(leader, e), e);
         }
         catch (ObjectDisposedException e)
         {
@@ -233,6 +272,24 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
 
     private static CallOptions OptionsOf(CancellationToken ct) => new(deadline: DateTime.UtcNow + AnswerTimeout, cancellationToken: ct);
 
+    // A connection that is not made in time cancels its calls, and gives no reason.
+    private string ExplainSilence(ClusterNode server, RpcException e)
+    {
+        string reason = e.Status switch
+        {
+            { StatusCode: StatusCode.Cancelled } => $"no connection within {ConnectTimeout.TotalSeconds} s.",
+            { Detail: [_, ..] detail } => detail,
+            { StatusCode: StatusCode.DeadlineExceeded } => "the request has timed out.",
+            _ => $"the call has ended as {e.StatusCode}.",
+        };
+        return $"agent '{server.AgentId}' at {FindAddress(server)} has not answered: {reason}";
+    }
+
+    private Rpc.Peer.V1.PeerService.PeerServiceClient ClientOf(ClusterNode server, ClusterNode? relay) =>
+        relay is null ? Require(server).Client : Require(relay).RelayTo(server.Incarnation);
+
+    private string? FindAddress(ClusterNode node) => node.Session.Endpoints.GetValueOrDefault(tls is null ? BoundListener.Grpc : BoundListener.Peers);
+
     private Peer Require(ClusterNode node) => Find(node) ?? throw new BrokerException(BrokerErrorCode.NotLeader, ExplainNoAddress(node));
 
     private string ExplainNoAddress(ClusterNode node) => tls is null
@@ -241,7 +298,7 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
 
     private Peer? Find(ClusterNode node) =>
         _peers.TryGetValue(node.Incarnation, out Peer? known) ? known
-        : node.Session.Endpoints.TryGetValue(tls is null ? BoundListener.Grpc : BoundListener.Peers, out string? address)
+        : FindAddress(node) is { } address
             ? _peers.GetOrAdd(node.Incarnation, _ => new Peer(address, tls, Secret, log, _sender, IdleMax / 2, ConnectTimeout))
         : null;
 
@@ -257,7 +314,11 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
         public Peer(string address, PeerTls? tls, string secret, ILogger log, ByteString sender, TimeSpan idleMax, TimeSpan connectTimeout)
         {
             (_sender, _idleMax) = (sender, idleMax);
-            _channels = [.. Enumerable.Range(0, ConnectionsPerServer).Select(_ => Connect(address, tls, secret, log, idleMax, connectTimeout))];
+            HttpClient[] clients =
+                [.. Enumerable.Range(0, ConnectionsPerServer).Select(_ => Connect(address, tls, secret, log, idleMax, connectTimeout))];
+            Http = clients[0];
+            _channels = Array.ConvertAll(clients, static http => GrpcChannel.ForAddress(
+                http.BaseAddress!, new GrpcChannelOptions { HttpClient = http, DisposeHttpClient = true, MaxReceiveMessageSize = null }));
             // Create them now, because a closed channel would throw in the middle of an append.
             _invokers = Array.ConvertAll(_channels, static c => c.CreateCallInvoker());
             Client = new Rpc.Peer.V1.PeerService.PeerServiceClient(_channels[0]);
@@ -265,7 +326,14 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
 
         public Rpc.Peer.V1.PeerService.PeerServiceClient Client { get; }
 
+        /// <summary>The connection of <see cref="Client"/>.</summary>
+        public HttpClient Http { get; }
+
         public int OpenStreams => _streams.Count(static s => s is { HasEnded: false });
+
+        /// <summary>A client whose calls this server passes on to another.</summary>
+        public Rpc.Peer.V1.PeerService.PeerServiceClient RelayTo(Guid incarnation) =>
+            new(_invokers[0].Intercept(headers => [.. headers, new(PeerRelay.Header, incarnation.ToString("D"))]));
 
         /// <summary>The appends of a partition share one stream, which keeps their order.</summary>
         public AppendStream StreamOf(TopicPartition partition)
@@ -281,11 +349,8 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
         public void Dispose() => Array.ForEach(_channels, static c => c.Dispose());
 
         // The callback encrypts the connection, so HTTP must not do it again.
-        private static GrpcChannel Connect(
-            string address, PeerTls? tls, string secret, ILogger log, TimeSpan idleMax, TimeSpan connectTimeout) => GrpcChannel.ForAddress(
-            address.Replace("https:", "http:", StringComparison.Ordinal), new GrpcChannelOptions
-        {
-            HttpClient = new HttpClient(new PeerRefusals(log, new GatheringHandler(Rpc.Peer.V1.PeerService.Append, new SocketsHttpHandler
+        private static HttpClient Connect(string address, PeerTls? tls, string secret, ILogger log, TimeSpan idleMax, TimeSpan connectTimeout) =>
+            new(new PeerRefusals(log, new GatheringHandler(Rpc.Peer.V1.PeerService.Append, new SocketsHttpHandler
             {
                 UseProxy = false,
 
@@ -299,9 +364,10 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
                 KeepAlivePingTimeout = TimeSpan.FromSeconds(5),
                 KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
             })))
-            { Timeout = Timeout.InfiniteTimeSpan, DefaultRequestHeaders = { { PeerSecret.Header, secret } } },
-            DisposeHttpClient = true,
-            MaxReceiveMessageSize = null,
-        });
+            {
+                BaseAddress = new Uri(address.Replace("https:", "http:", StringComparison.Ordinal)),
+                Timeout = Timeout.InfiniteTimeSpan,
+                DefaultRequestHeaders = { { PeerSecret.Header, secret } },
+            };
     }
 }

@@ -32,6 +32,7 @@ internal static class PeersFeature
         if (parts.Settings.Get<ServerOptions>().IsDistributed)
         {
             PeerService.Register(services, parts.Get<PeerRequests>());
+            services.AddSingleton(parts.Get<PeerRelay>());
         }
     }
 
@@ -47,6 +48,10 @@ internal static class PeersFeature
         }
     }
 
-    private static void Map(WebApplication app) => new PeerSecret(app.Services.GetRequiredService<AccessControl>())
-        .Guard(app.MapGrpcService<PeerService>(), app.Services.GetRequiredService<IBroker>().Cluster);
+    private static void Map(WebApplication app)
+    {
+        IEndpointConventionBuilder endpoints = app.MapGrpcService<PeerService>();
+        app.Services.GetRequiredService<PeerRelay>().AddTo(endpoints);
+        new PeerSecret(app.Services.GetRequiredService<AccessControl>()).Guard(endpoints, app.Services.GetRequiredService<IBroker>().Cluster);
+    }
 }

@@ -13,6 +13,8 @@ internal sealed class TransactionModel
     /// <summary>The serial number of the newest transaction.</summary>
     public long Newest => _transactions.Count;
 
+    public int CountCommitted(string transactionalId) => _transactions.Count(t => t.Id == transactionalId && t.IsCommitted);
+
     /// <summary>Adds a transaction. If it commits an offset, the offset is its serial number.</summary>
     public SimulatedTransaction Begin(string transactionalId)
     {

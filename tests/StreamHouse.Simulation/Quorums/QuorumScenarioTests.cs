@@ -12,6 +12,9 @@ public sealed class QuorumScenarioTests
     public void A_quorum_partition_survives_an_incident(string scenario) => SharedRuns.ShouldHoldUpTo(scenario, TestSeeds.Count);
 
     [Fact]
+    public void Transactions_commit_during_a_lasting_cut_between_two_followers() => SharedRuns.ShouldHoldUpTo("lasting cut", 2);
+
+    [Fact]
     public void Many_nodes_survive_the_loss_of_a_zone_and_a_join_moves_few_replicas() =>
         SharedRuns.ShouldHold((Tier.IsLong ? QuorumScale.Large : QuorumScale.Small).Name, 1);
 

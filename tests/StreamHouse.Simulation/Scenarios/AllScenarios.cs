@@ -33,7 +33,7 @@ internal static class AllScenarios
             new UnnoticedMoves(), new FormerCoordinators(), new RestoredMetadata(isFleet: true), new RestoredMetadata(isFleet: false),
             .. OwnerScenarios.All,
             new RecoveredCluster(), new DisksInTurn(), new NodesFromCopies(), new LoneReplica(), new OneWrongClock(), new LeanCluster(),
-            .. NodeIncident.All, .. QuorumIncident.All, QuorumScale.Small, QuorumScale.Large, .. QuorumTraffic.All,
+            .. NodeIncident.All, .. QuorumIncident.All, new LastingCut(), QuorumScale.Small, QuorumScale.Large, .. QuorumTraffic.All,
             .. RecoveryIncident.All, .. MirrorScenario.Incidents, .. ActiveScenario.Incidents,
             .. BalanceScenarios.Incidents, .. ColdScenarios.Incidents, .. SplitScenarios.Incidents, MixedScenario.Wipes,
             MixedScenario.Snapshots, MixedScenario.Failovers,

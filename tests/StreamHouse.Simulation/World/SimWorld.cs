@@ -64,6 +64,9 @@ internal sealed class SimWorld : IAsyncDisposable
     /// <summary>Whether all faults have ended for good.</summary>
     public bool IsHealed { get; set; }
 
+    /// <summary>Whether agents pass on each other's requests. Their probes take messages, so only runs with lasting cuts have them.</summary>
+    public bool HasRelays { get; set; }
+
     /// <summary>Changes the engines' limits.</summary>
     public Func<BrokerOptions, BrokerOptions> Options { get; set; } = static o => o;
 

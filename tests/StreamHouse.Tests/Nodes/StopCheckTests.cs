@@ -62,6 +62,18 @@ public sealed class StopCheckTests
     }
 
     [Fact]
+    public void A_node_that_has_caught_up_without_a_probe_stays_ready_during_a_later_fault()
+    {
+        ReplicaSet replicas = Whole;
+        CatchUp node = new("node-2", () => ViewOf(replicas), () => IdOf(2));
+
+        node.Observe(() => Counted(), TimeProvider.System);
+        replicas = Whole with { Lagging = [2] };
+
+        node.Explain(Counted()).ShouldBeNull();
+    }
+
+    [Fact]
     public void A_started_agent_of_a_fleet_is_unready_until_its_replicas_are_in_sync()
     {
         ReplicaSet replicas = Whole with { Lagging = [2] };

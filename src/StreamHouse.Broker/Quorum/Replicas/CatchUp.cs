@@ -9,7 +9,21 @@ namespace StreamHouse.Broker.Quorum.Replicas;
 /// </remarks>
 internal sealed class CatchUp(string name, Func<ClusterView> readView, Func<Guid> incarnation)
 {
+    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(0.5);
+
     private volatile bool _isDone;
+    private long _lookedAt;
+
+    /// <summary>Notices that the node has caught up, also if no probe asks then. Otherwise a later fault would count as its start.</summary>
+    /// <remarks>One caller at a time.</remarks>
+    public void Observe(Func<NodesReport?> readNodes, TimeProvider clock)
+    {
+        if (!_isDone && clock.GetElapsedTime(_lookedAt) >= LookInterval)
+        {
+            _ = Explain(readNodes());
+            _lookedAt = clock.GetTimestamp();
+        }
+    }
 
     /// <summary>Says what the node waits for. Null if it is ready.</summary>
     /// <param name="nodes">The nodes of a Raft cluster. Null in a fleet.</param>

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using StreamHouse.Broker;
+using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Broker.Witnesses;
 using StreamHouse.Contracts;
@@ -13,7 +14,7 @@ using StreamHouse.Simulation.Kernel;
 namespace StreamHouse.Simulation.World.Network;
 
 /// <summary>Calls from one process to the others over the simulated network.</summary>
-internal sealed class SimPeerCalls(SimWorld world, SimProcess process) : IPeerCalls
+internal sealed class SimPeerCalls(SimWorld world, SimProcess process) : IPeerCalls, IRelayedCalls
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan WitnessTimeout = TimeSpan.FromSeconds(3);
@@ -24,6 +25,22 @@ internal sealed class SimPeerCalls(SimWorld world, SimProcess process) : IPeerCa
     private readonly Dictionary<string, SimConnection> _connections = [];
     private readonly ConditionalWeakTable<object, SimPeerCalls> _groupCalls = [];
     private readonly Guid _sender = process.Random.NextGuid();
+    private Detours? _detours;
+
+    public void Follow(Detours detours) => _detours = world.HasRelays ? detours : null;
+
+    public async Task<string?> ProbeAsync(ClusterNode server, ClusterNode? relay)
+    {
+        try
+        {
+            await CallAsync(server, relay, static _ => Task.FromResult(true), WitnessTimeout, "probes");
+            return null;
+        }
+        catch (Exception e) when (e is SimNetworkException or BrokerException)
+        {
+            return e.Message;
+        }
+    }
 
     public Task<PeerAnswer> AppendAsync(ClusterNode leader, in PeerAppend append)
     {
@@ -136,12 +153,23 @@ internal sealed class SimPeerCalls(SimWorld world, SimProcess process) : IPeerCa
     {
         try
         {
-            return await ConnectTo(leader, use).CallAsync(ask, timeout ?? Timeout);
+            return await CallAsync(leader, _detours?.FindRelay(leader), ask, timeout ?? Timeout, use);
         }
         catch (SimNetworkException e)
         {
+            _detours?.NoteSilence(leader.Incarnation);
             throw new BrokerException(BrokerErrorCode.TimedOut, e.Message);
         }
+    }
+
+    private Task<T> CallAsync<T>(ClusterNode server, ClusterNode? relay, Func<LocalBroker, Task<T>> ask, TimeSpan timeout, string use)
+    {
+        if (relay is null)
+        {
+            return ConnectTo(server, use).CallAsync(ask, timeout);
+        }
+        SimConnection first = ConnectTo(relay, use);
+        return first.CallAsync(_ => new SimPeerCalls(world, first.Node.Process).AskAsync(server, ask, timeout), timeout);
     }
 
     private static async Task<PeerAnswer> AnswerAsync(Func<Task<AppendResult>> call)
