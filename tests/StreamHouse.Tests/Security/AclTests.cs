@@ -4,6 +4,7 @@ using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Limits;
 using StreamHouse.Services.Security.Logins;
 using StreamHouse.Services.Security.Rights;
+using StreamHouse.Services.Security.Rules;
 
 namespace StreamHouse.Tests.Security;
 
@@ -34,6 +35,54 @@ public sealed class AclTests
         }
 
         T Pick<T>(params T[] choices) => choices[random.Next(choices.Length)];
+    }
+
+    [Fact]
+    public void Rules_that_change_one_by_one_grant_the_same_as_rules_that_are_read_at_once()
+    {
+        Random random = new(15);
+        string[] names = [.. Enumerable.Range(0, 30).Select(n => $"{n}")];
+        (AccessRules rules, List<Acl> present) = (AccessRules.None, []);
+        for (int round = 0; round < 1500; round++)
+        {
+            RuleChanges changes = new();
+            Acl acl = new(
+                Pick(ResourceType.Topic, ResourceType.Group), Pick(names), Pick(PatternType.Literal, PatternType.Prefixed), "User:alice",
+                Pick("*", "10.0.0.0/8"), Pick(AclOperation.Read, AclOperation.Write), Pick(AclPermission.Allow, AclPermission.Deny));
+            if (present.Count > 0 && random.Next(10) < (round / 150 % 2 == 0 ? 1 : 9))
+            {
+                changes.Remove(acl = Pick([.. present]));
+                present.Remove(acl);
+            }
+            else
+            {
+                changes.Put(acl);
+                present = [.. present.Union([acl])];
+            }
+
+            rules = rules.Apply(changes);
+
+            rules.Acls.All.ShouldBe(present);
+            (Grants stepped, Grants whole) = (rules.Acls.Of("alice", Here), new AclIndex(present).Of("alice", Here));
+            names.Select(name => stepped.On(ResourceType.Topic, name)).ShouldBe(names.Select(name => whole.On(ResourceType.Topic, name)));
+        }
+
+        T Pick<T>(params T[] choices) => choices[random.Next(choices.Length)];
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(int.MaxValue)]
+    public void Ten_times_the_ACLs_cost_about_ten_times_as_much_to_add(int users)
+    {
+        Cost(3000).ShouldBeLessThan(Cost(300) * 14, "Trees and layers grow with the logarithm.");
+
+        long Cost(int count) => Allocations.Of(() => _ = Enumerable.Range(0, count).Aggregate(AccessRules.None, (rules, number) =>
+        {
+            RuleChanges changes = new();
+            changes.Put(SecuredRig.Allow($"user{number % users}", AclOperation.Read, ResourceType.Topic, $"t{number}"));
+            return rules.Apply(changes);
+        }));
     }
 
     [Theory]

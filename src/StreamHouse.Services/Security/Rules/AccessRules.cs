@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.Collections.Immutable;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Security;
 using StreamHouse.Services.Security.Limits;
@@ -13,13 +14,19 @@ internal sealed class AccessRules
     // Every server reads all documents after each change.
     private const long RecordCharsMax = 8 << 20;
 
+    // ACLs are many, and change one by one. So they are apart, and such a change shares all else with the former rules.
+    private readonly ImmutableDictionary<string, Rule> _aclsById;
     private readonly Dictionary<string, Rule> _byId;
 
-    private AccessRules(long version, Dictionary<string, Rule> byId)
+    private AccessRules(long version, ImmutableDictionary<string, Rule> aclsById, AclIndex acls, Dictionary<string, Rule> byId, AccessRules? former)
     {
-        (Version, _byId) = (version, byId);
-        Acls = new AclIndex([.. byId.Values.Select(r => r.Acl ?? r.SubjectAcl).OfType<Acl>()]);
-        CopiedAcls = byId.Values.Where(r => r is { Acl: not null, CopiedFor: not null }).ToDictionary(r => r.Acl!, r => r.CopiedFor!);
+        (Version, _aclsById, Acls, _byId) = (version, aclsById, acls, byId);
+        if (former?._byId == byId)
+        {
+            (Quotas, Users, Records) = (former.Quotas, former.Users, former.Records);
+            (MaskedTopics, Logouts, Credentials) = (former.MaskedTopics, former.Logouts, former.Credentials);
+            return;
+        }
         Quotas = new QuotaIndex([.. byId.Values.Select(r => r.Quota).OfType<Quota>()]);
         Users = byId.Values.Select(r => r.User).OfType<User>().ToDictionary(u => u.Name, StringComparer.Ordinal);
         Records = byId.Values.Select(r => r.Records).OfType<RecordRules>().ToDictionary(r => r.Topic, StringComparer.Ordinal);
@@ -30,7 +37,7 @@ internal sealed class AccessRules
     }
 
     /// <summary>The rules of a new cluster.</summary>
-    public static AccessRules None { get; } = new(0, []);
+    public static AccessRules None { get; } = new(0, [], new([]), [], former: null);
 
     public long Version { get; }
 
@@ -40,7 +47,8 @@ internal sealed class AccessRules
     public AclIndex Acls { get; }
 
     /// <summary>The ACLs that come from the sources of mirrors, with those mirrors.</summary>
-    public IReadOnlyDictionary<Acl, IReadOnlyList<string>> CopiedAcls { get; }
+    public IReadOnlyDictionary<Acl, IReadOnlyList<string>> CopiedAcls =>
+        field ??= _aclsById.Values.Where(r => r is { Acl: not null, CopiedFor: not null }).ToDictionary(r => r.Acl!, r => r.CopiedFor!);
 
     public QuotaIndex Quotas { get; }
 
@@ -63,9 +71,10 @@ internal sealed class AccessRules
     /// <summary>Null in a unified server that has never had logins.</summary>
     public ClusterSecret? Secret => Find(Rule.SecretId)?.Secret;
 
-    public static AccessRules Read(AccessDocuments stored) => new(stored.Version, stored.ById.ToDictionary(d => d.Key, d => Rule.Parse(d.Value)));
+    public static AccessRules Read(AccessDocuments stored) =>
+        None.With(stored.Version, stored.ById.Select(d => KeyValuePair.Create(d.Key, (Rule?)Rule.Parse(d.Value))));
 
-    public Rule? Find(string id) => _byId.GetValueOrDefault(id);
+    public Rule? Find(string id) => _byId.GetValueOrDefault(id) ?? _aclsById.GetValueOrDefault(id);
 
     /// <summary>Returns the rules for those records of a topic that are copies from some of the <see cref="MaskedTopics"/>.</summary>
     public RecordRules Combine(string topic, IReadOnlyList<string> origins)
@@ -100,20 +109,35 @@ internal sealed class AccessRules
     }
 
     /// <summary>Returns the next version.</summary>
-    public AccessRules Apply(RuleChanges changes)
+    public AccessRules Apply(RuleChanges changes) => With(Version + 1, changes.ById);
+
+    private static Acl? AclOf(Rule? rule) => rule?.Acl ?? rule?.SubjectAcl;
+
+    private AccessRules With(long version, IEnumerable<KeyValuePair<string, Rule?>> changes)
     {
-        Dictionary<string, Rule> next = new(_byId);
-        foreach ((string id, Rule? rule) in changes.ById)
+        ImmutableDictionary<string, Rule>.Builder acls = _aclsById.ToBuilder();
+        (List<Acl> added, List<Acl> removed) = ([], []);
+        Dictionary<string, Rule>? others = null;
+        foreach ((string id, Rule? rule) in changes)
         {
-            if (rule is null)
+            if (AclOf(rule) is { } acl)
             {
-                next.Remove(id);
+                acls[id] = rule!;
+                added.Add(acl);
+            }
+            else if (rule is not null)
+            {
+                (others ??= new(_byId))[id] = rule;
+            }
+            else if (acls.Remove(id, out Rule? former))
+            {
+                removed.Add(AclOf(former)!);
             }
             else
             {
-                next[id] = rule;
+                (others ??= new(_byId)).Remove(id);
             }
         }
-        return new AccessRules(Version + 1, next);
+        return new AccessRules(version, acls.ToImmutable(), Acls.With(added, removed), others ?? _byId, this);
     }
 }
