@@ -4,6 +4,7 @@ using StreamHouse.Broker.Composition;
 using StreamHouse.Broker.Merging;
 using StreamHouse.Broker.Monitoring;
 using StreamHouse.Broker.Partitions;
+using StreamHouse.Broker.Reclaiming;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Broker.Uploads;
 using StreamHouse.Contracts;
@@ -107,6 +108,8 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
 
     /// <summary>Merges small objects. Null if this process does not.</summary>
     internal Merger? Merger => _role.Leader?.Merger;
+
+    internal Reclaimer? Reclaimer => _role.Leader?.Space?.Reclaimer;
 
     /// <summary>Compacts topics. Null if this process does not.</summary>
     internal Compactor? Compactor => _role.Leader?.Compactor;

@@ -50,7 +50,17 @@ public sealed record ServerStatus(
 /// <summary>The objects that store the segments.</summary>
 /// <param name="Objects">Number of objects.</param>
 /// <param name="Bytes">Their size together.</param>
-public sealed record ObjectUsage(long Objects, long Bytes);
+public sealed record ObjectUsage(long Objects, long Bytes)
+{
+    /// <summary>The part of <see cref="Bytes"/> that belongs to deleted records. Null if the server does not say.</summary>
+    public long? DeadBytes { get; init; }
+
+    /// <summary>The rest of <see cref="Bytes"/>.</summary>
+    public long? LiveBytes => Bytes - DeadBytes;
+
+    /// <summary>The size of further objects that wait for deletion. Null if the server does not say.</summary>
+    public long? HeldBytes { get; init; }
+}
 
 /// <summary>All consumer groups together.</summary>
 /// <param name="Groups">Number of groups.</param>

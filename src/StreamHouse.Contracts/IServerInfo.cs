@@ -103,4 +103,11 @@ public sealed record BrokerStatus(
 /// <param name="ObjectBytes">Their size together.</param>
 /// <param name="Groups">Consumer groups that have members or committed offsets.</param>
 /// <param name="Lag">Records that the groups have not read yet.</param>
-public sealed record BrokerUsage(long Objects, long ObjectBytes, int Groups, GroupLag Lag);
+public sealed record BrokerUsage(long Objects, long ObjectBytes, int Groups, GroupLag Lag)
+{
+    /// <summary>The part of <see cref="ObjectBytes"/> that belongs to deleted records. Null if it is unknown.</summary>
+    public long? DeadBytes { get; init; }
+
+    /// <summary>The size of the objects that wait for deletion. Null if it is unknown.</summary>
+    public long? HeldBytes { get; init; }
+}

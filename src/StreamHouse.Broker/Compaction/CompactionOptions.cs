@@ -27,4 +27,7 @@ public sealed record CompactionOptions
     /// <summary>Most bytes that compaction reads in a second, counted after decompression. 64 KiB or more.</summary>
     [Range(64 << 10, int.MaxValue)]
     public int BytesPerSecondMax { get; init; } = 64 << 20;
+
+    /// <summary>Dirty records wait at most this long, whatever their share. Otherwise a deleted value could stay for ever.</summary>
+    internal TimeSpan DirtyAgeMax { get; init; } = TimeSpan.MaxValue;
 }

@@ -9,7 +9,9 @@ internal static class CompactionPolicy
     /// <summary>When the cleanable records must be compacted.</summary>
     public static long DirtyDueAt(CompactionState state, TopicConfig config, CompactionOptions options)
     {
-        long overdue = After(state.DirtyWrittenAtMs, config.MaxCompactionLagMs);
+        long overdue = Math.Min(
+            After(state.DirtyWrittenAtMs, config.MaxCompactionLagMs),
+            options.DirtyAgeMax == TimeSpan.MaxValue ? long.MaxValue : After(state.DirtyCommittedAtMs, (long)options.DirtyAgeMax.TotalMilliseconds));
         if (state.DirtyBytes <= config.MinCleanableDirtyRatio * (state.DirtyBytes + state.CleanBytes))
         {
             return overdue;

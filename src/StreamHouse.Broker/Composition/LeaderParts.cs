@@ -4,6 +4,7 @@ using StreamHouse.Broker.Lifecycle;
 using StreamHouse.Broker.Merging;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Reading;
+using StreamHouse.Broker.Reclaiming;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
 
@@ -13,6 +14,7 @@ namespace StreamHouse.Broker.Composition;
 internal sealed class LeaderParts
 {
     private readonly CoreParts _core;
+    private readonly Reclaimer _reclaimer;
 
     /// <summary>The parameters are those of <see cref="WriteParts"/>.</summary>
     public LeaderParts(CoreParts core, IMetadataAccess access, ReadBarrier? barrier, Action<SegmentRow> committed)
@@ -25,10 +27,13 @@ internal sealed class LeaderParts
         MergeServices merging = new(
             core.Start.ClusterId, ports, core.Buffers, recent, core.Damaged, core.Leadership, options.ObjectUploads.UploadTimeout,
             Writes.Uploads.Objects.NoteExtraPuts);
-        CompactionServices compaction = new(options.Compaction, options.Merging, merging, core.Manifest, options.DecompressedBatchBytesMax)
+        CompactionServices compaction = new(
+            options.Compaction with { DirtyAgeMax = options.Lifecycle.EraseWithin / 4 }, options.Merging, merging, core.Manifest,
+            options.DecompressedBatchBytesMax)
         {
             ProducersMax = options.Tail.ProducersPerPartitionMax,
         };
+        _reclaimer = new Reclaimer(options.Merging, merging);
         Merger = options.Merging.Enabled ? new Merger(Writes.Led, uploads, options.Merging, merging) : null;
         Compactor = options.Compaction.Enabled ? new Compactor(Writes.Led, compaction) : null;
     }
@@ -44,6 +49,9 @@ internal sealed class LeaderParts
     /// <summary>Retention and collection. Null before <see cref="Start"/>.</summary>
     public LifecycleWorkers? Lifecycle { get; private set; }
 
+    /// <summary>Null before <see cref="Start"/>.</summary>
+    public SpaceKeeper? Space { get; private set; }
+
     /// <param name="fleet">This process in its fleet. Null for a unified server.</param>
     public void Start(Leadership? fleet, ICluster cluster, QueuedExpiry expireQueued)
     {
@@ -53,12 +61,14 @@ internal sealed class LeaderParts
         Lifecycle = new LifecycleWorkers(
             _core.Ports, _core.Options.Lifecycle, start.ClusterId, Writes.Led, start.Milestones, _core.Storage.Objects, fleet,
             new QueueRows(_core.Ports.Metadata, cluster), expireQueued, _core.Loops);
+        Space = new SpaceKeeper(_core.Ports, _core.Options, _core.Storage, _core.NodeLog, _reclaimer, Lifecycle, _core.Loops);
     }
 
     public async Task StopAsync(StopSteps steps)
     {
         Writes.Bypass.Stop();
         await steps.DisposeAsync("compaction", Compactor);
+        await steps.DisposeAsync("reclaiming", Space);
         await steps.DisposeAsync("merging", Merger);
         await steps.DisposeAsync("retention and collection", Lifecycle);
     }

@@ -43,6 +43,7 @@ public sealed class BrokerMetrics : IMetricSource, IDisposable
     private readonly Counter<long> _mergePuts;
     private readonly Counter<long> _mergedBytes;
     private readonly Counter<long> _mergedSlices;
+    private readonly Counter<long> _movedBytes;
     private readonly Counter<long> _compactionPasses;
     private readonly Counter<long> _compactionFailures;
     private readonly Counter<long> _compactionBytes;
@@ -100,6 +101,7 @@ public sealed class BrokerMetrics : IMetricSource, IDisposable
         _mergePuts = Meter.CreateCounter<long>("streamhouse.merge.puts", null, "Merged and compacted objects stored.");
         _mergedBytes = Meter.CreateCounter<long>("streamhouse.merge", "By", "Bytes of merged and compacted objects stored.");
         _mergedSlices = Meter.CreateCounter<long>("streamhouse.merge.slices", null, "Manifest rows that merging has replaced.");
+        _movedBytes = Meter.CreateCounter<long>("streamhouse.merge.moved", "By", "Bytes that were copied to free the deleted records beside them.");
         _compactionPasses = Meter.CreateCounter<long>("streamhouse.compaction.passes", null, "Completed compaction passes over a partition.");
         _compactionFailures = Meter.CreateCounter<long>(
             "streamhouse.compaction.failures", null, "Compaction passes that could not read or store an object.");
@@ -188,6 +190,9 @@ public sealed class BrokerMetrics : IMetricSource, IDisposable
 
     /// <summary>Counts the manifest rows that a merge has replaced.</summary>
     public void SlicesMerged(int rows) => _mergedSlices.Add(rows);
+
+    /// <summary>Counts the bytes that reclaiming has copied.</summary>
+    public void SlicesMoved(long bytes) => _movedBytes.Add(bytes);
 
     /// <summary>Counts a completed compaction pass.</summary>
     public void CompactionPassed() => _compactionPasses.Add(1);

@@ -63,6 +63,9 @@ internal static class MetricGauges
         ObservedMetric.CheckpointOverdue => ("streamhouse.checkpoint.overdue", "s", "Time since a checkpoint became due, or 0."),
         ObservedMetric.CheckpointsDropped => ("streamhouse.checkpoints.dropped", null, "1 while all checkpoints are given up, so that objects can be deleted."),
         ObservedMetric.HeldBytes => ("streamhouse.checkpoint.held", "By", "Size of the deleted and replaced objects that checkpoints keep."),
+        ObservedMetric.StoreLiveBytes => ("streamhouse.objects.live", "By", "Bytes of objects that are still needed."),
+        ObservedMetric.StoreDeadBytes => ("streamhouse.objects.dead", "By", "Bytes of deleted records in objects that also have live ones."),
+        ObservedMetric.StoreHeldBytes => ("streamhouse.objects.held", "By", "Size of the objects that wait for deletion."),
         ObservedMetric.BackupAge => ("streamhouse.backup.age", "s", "Age of the newest backup's checkpoint. Absent before the first backup."),
         ObservedMetric.MirrorLagOffsets => (
             "streamhouse.mirror.lag.offsets", null, "Offsets of the source that a mirror still lacks, by topic and link."),

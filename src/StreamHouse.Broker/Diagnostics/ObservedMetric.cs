@@ -87,6 +87,15 @@ public enum ObservedMetric
     /// <summary>Size of the deleted and replaced objects that checkpoints keep.</summary>
     HeldBytes,
 
+    /// <summary>Bytes of objects that are still needed.</summary>
+    StoreLiveBytes,
+
+    /// <summary>Bytes of deleted records in objects that are still needed.</summary>
+    StoreDeadBytes,
+
+    /// <summary>Size of the objects that wait for deletion.</summary>
+    StoreHeldBytes,
+
     /// <summary>Age of the newest backup's checkpoint. Absent before the first backup.</summary>
     BackupAge,
 

@@ -21,6 +21,18 @@ internal sealed class PendingUploads(TimeProvider clock)
         }
     }
 
+    /// <summary>Whether the store was too full for the last attempt of an upload.</summary>
+    public bool LackRoom
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _pending.Exists(static upload => upload.LacksRoom);
+            }
+        }
+    }
+
     /// <summary>Begins an upload. It includes all its attempts and copies, and is pending until it is disposed.</summary>
     public Upload Begin(long bytes)
     {
@@ -45,6 +57,8 @@ internal sealed class PendingUploads(TimeProvider clock)
         private long _sent;
         private long? _sendingSince;
         private long _movedAt = clock.GetTimestamp();
+
+        public bool LacksRoom { get; set; }
 
         /// <summary>When it began or last made progress.</summary>
         public long MovedAt => Volatile.Read(ref _movedAt);

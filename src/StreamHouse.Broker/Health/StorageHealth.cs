@@ -1,4 +1,6 @@
 using Microsoft.Extensions.Logging;
+using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts;
 
 namespace StreamHouse.Broker.Health;
 
@@ -13,4 +15,8 @@ internal sealed class StorageHealth(TimeProvider clock, ILogger logger)
 
     /// <summary>The error that now keeps records from being stored in objects. Null if there is none.</summary>
     public UploadFault? Fault => Metadata.Fault ?? Objects.Fault;
+
+    /// <summary>Whether only the deletion of objects lets writes go on. A folder shares its disk with the metadata.</summary>
+    public bool IsFull(IObjectStore store) => store.IsFull || Objects.AnyFault?.Error is ObjectStoreFullException
+        || (store.IsLocal && Metadata.AnyFault?.Error is BrokerException { Code: BrokerErrorCode.NoSpace });
 }

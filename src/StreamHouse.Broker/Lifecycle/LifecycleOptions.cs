@@ -53,6 +53,13 @@ public sealed record LifecycleOptions
     [Range(typeof(TimeSpan), "00:05:00", "365.00:00:00")]
     public TimeSpan DeleteDelay { get; init; } = TimeSpan.FromMinutes(5);
 
+    /// <summary>
+    /// Deleted records leave the objects and the node log within this time. Three quarters of it are for copying and compaction. The last quarter must
+    /// cover <see cref="DeleteDelay"/> and the window of the checkpoints. 1 s to 1 year.
+    /// </summary>
+    [Range(typeof(TimeSpan), "00:00:01", "365.00:00:00")]
+    public TimeSpan EraseWithin { get; init; } = TimeSpan.FromDays(1);
+
     /// <summary>Maximum number of unreferenced objects examined in one search. If there are more, a random sample. 1 to 1,000,000.</summary>
     [Range(1, 1_000_000)]
     public int OrphansPerScanMax { get; init; } = 10_000;
@@ -68,7 +75,7 @@ public sealed record LifecycleOptions
     [Range(0, int.MaxValue)]
     public int OrphanAlertObjects { get; init; } = 1000;
 
-    /// <summary>How long a deleted object's tombstone is kept. It refuses late commits of the object. 1 h to 10 years.</summary>
+    /// <summary>How long the metadata remembers deleted objects and topics. That refuses late commits. 1 h to 10 years.</summary>
     [Range(typeof(TimeSpan), "01:00:00", "3650.00:00:00")]
     public TimeSpan TombstoneRetention { get; init; } = TimeSpan.FromDays(30);
 }

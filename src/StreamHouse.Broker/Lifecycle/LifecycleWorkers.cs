@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Clocks;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Health;
@@ -22,7 +23,10 @@ internal sealed class LifecycleWorkers : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly MaintenanceLease? _lease;
     private readonly ObjectCollector _collector;
+    private readonly AsyncGate _collecting = new(1);
+    private readonly Func<CancellationToken, Task> _prune;
     private readonly Task[] _loops;
+    private bool _isUrgent;
 
     /// <param name="fleet">This process in its fleet. Null for a unified server.</param>
     public LifecycleWorkers(
@@ -43,7 +47,10 @@ internal sealed class LifecycleWorkers : IAsyncDisposable
             ports.Loggers.CreateLogger<ObjectCollector>())
         {
             MayChangeBucket = milestones.MayCollectAsync,
+            ForgetTopics = ports.Metadata.ForgetDeletedTopicsAsync,
+            IsUrgent = () => _isUrgent,
         };
+        _prune = retention.PruneAsync;
         _loops =
         [
             Repeat(BackgroundLoop.Retention, () => options.RetentionInterval, retention.RunOnceAsync),
@@ -68,7 +75,12 @@ internal sealed class LifecycleWorkers : IAsyncDisposable
                 {
                     await milestones.ProbeAsync(ct);
                 }
-                objects.SmallWriteSucceeded();
+
+                // A cluster keeps these objects in its metadata, so they fit into full nodes too.
+                if (!ports.Objects.IsFull)
+                {
+                    objects.SmallWriteSucceeded();
+                }
             }
             catch (ObjectStoreException e)
             {
@@ -94,16 +106,36 @@ internal sealed class LifecycleWorkers : IAsyncDisposable
     /// <summary>Returns whether this process is the maintainer.</summary>
     public Task<bool> TryHoldAsync(CancellationToken ct) => _lease?.TryHoldAsync(ct) ?? Task.FromResult(true);
 
+    /// <summary>Prunes, and deletes released objects early, because the store is full. Only the maintainer calls it.</summary>
+    public async Task RelieveAsync(CancellationToken ct)
+    {
+        await _prune(ct);
+        await CollectAsync(isUrgent: true, ct);
+    }
+
     private async Task CollectAsync(CancellationToken ct)
     {
-        if (!await TryHoldAsync(ct))
+        if (await TryHoldAsync(ct))
         {
-            return;
+            await CollectAsync(isUrgent: false, ct);
         }
-        if (_lease?.TakeLoss() == true)
+    }
+
+    private async Task CollectAsync(bool isUrgent, CancellationToken ct)
+    {
+        await _collecting.EnterAsync();
+        try
         {
-            _collector.ForgetSearch();
+            _isUrgent = isUrgent;
+            if (_lease?.TakeLoss() == true)
+            {
+                _collector.ForgetSearch();
+            }
+            await _collector.RunOnceAsync(ct);
         }
-        await _collector.RunOnceAsync(ct);
+        finally
+        {
+            _collecting.Leave();
+        }
     }
 }

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts;
 
 namespace StreamHouse.Broker.Lifecycle;
 
@@ -19,6 +20,9 @@ public sealed class ObjectCollector
 
     /// <summary>After this many failures in one pass, the remaining deletions wait for the next pass.</summary>
     private const int FailedDeletesMax = 10;
+
+    /// <summary>The delay in a full store. A reader that misses an object reads the manifest again.</summary>
+    private static readonly TimeSpan FullDelay = TimeSpan.FromSeconds(5);
 
     private readonly IManifestStore _manifest;
     private readonly IObjectStore _objects;
@@ -76,6 +80,15 @@ public sealed class ObjectCollector
 
     /// <summary>Checks that the database still owns the bucket. Returns false while the bucket must stay unchanged.</summary>
     internal Func<CancellationToken, Task<bool>> MayChangeBucket { get; init; } = static _ => Task.FromResult(true);
+
+    /// <summary>See <see cref="IReclaimStore.ForgetDeletedTopicsAsync"/>.</summary>
+    internal Func<TimeSpan, CancellationToken, Task>? ForgetTopics { get; init; }
+
+    /// <summary>Returns true while the store is full.</summary>
+    internal Func<bool> IsUrgent { get; init; } = static () => false;
+
+    // An operator who has raised the delay relies on it, for example to restore an older database.
+    private TimeSpan Delay => IsUrgent() && _options.DeleteDelay <= new LifecycleOptions().DeleteDelay ? FullDelay : _options.DeleteDelay;
 
     private bool IsStoreFailing => Volatile.Read(ref _failedDeletes) >= FailedDeletesMax;
 
@@ -142,6 +155,28 @@ public sealed class ObjectCollector
                 Log.OrphanClaimed(_logger, orphan.Key, orphan.Bytes);
             }
         }
+        await ForgetDeletedTopicsAsync(found, ct);
+    }
+
+    // An orphan with a slice of an unknown topic would pause collection. So a topic's row outlives every orphan from before its deletion.
+    private async Task ForgetDeletedTopicsAsync(OrphanScanResult found, CancellationToken ct)
+    {
+        if (ForgetTopics is null || found.Candidates.Count < found.Unreferenced)
+        {
+            return;
+        }
+        DateTimeOffset now = _clock.GetUtcNow();
+        try
+        {
+            await ForgetTopics(
+                found.Candidates.Select(o => now - o.Stored.LastModified + TimeSpan.FromDays(1))
+                    .Append(_options.TombstoneRetention).Append(2 * _options.OrphanAge).Max(),
+                ct);
+        }
+        catch (BrokerException e) when (e.Code is BrokerErrorCode.InvalidRequest or BrokerErrorCode.NoSpace)
+        {
+            // The leader of the metadata has an older version, or its disk is full. The objects must be deleted anyway.
+        }
     }
 
     private async Task StorePauseAsync(string evidence, CancellationToken ct)
@@ -194,7 +229,7 @@ public sealed class ObjectCollector
     // database has taken over, and that this one still uses.
     private async Task<IReadOnlyList<PendingObject>> ListDueAsync(CancellationToken ct)
     {
-        IReadOnlyList<PendingObject> due = await _manifest.ListPendingDeletesAsync(_options.DeleteDelay, PageObjects, ct);
+        IReadOnlyList<PendingObject> due = await _manifest.ListPendingDeletesAsync(Delay, PageObjects, ct);
         return due.Count == 0 || await MayChangeBucket(ct) ? due : [];
     }
 

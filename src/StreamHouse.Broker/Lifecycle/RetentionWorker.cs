@@ -67,10 +67,15 @@ public sealed class RetentionWorker
                 Log.Retired(_logger, records, partitions, last.Topic, last.Partition.Partition, last.LogStart, to);
             }
         }
-        if (!await MayPrune(ct))
+        if (await MayPrune(ct))
         {
-            return;
+            await PruneAsync(ct);
         }
+    }
+
+    /// <summary>Prunes the manifest. It may run beside a pass.</summary>
+    internal async Task PruneAsync(CancellationToken ct)
+    {
         for (int batch = 0; batch < _options.PruneBatchesMax; batch++)
         {
             int removed = await _manifest.PruneAsync(_options.PruneRowsMax, ct);

@@ -50,7 +50,8 @@ internal sealed class MergeWriter(MergeServices services)
     };
 
     /// <summary>Builds an object under a key that tells a repair that its records are committed.</summary>
-    public SegmentObject Build(IEnumerable<SliceInput> slices)
+    /// <param name="keyOf">By default <see cref="SegmentKeys.Merged"/>.</param>
+    public SegmentObject Build(IEnumerable<SliceInput> slices, Func<Guid, DateTimeOffset, Guid, string>? keyOf = null)
     {
         Guid id = _ports.Random.NextGuid();
         DateTimeOffset now = _ports.Clock.GetUtcNow();
@@ -59,7 +60,7 @@ internal sealed class MergeWriter(MergeServices services)
         {
             builder.AddSlice(slice);
         }
-        return builder.Build() with { Key = SegmentKeys.Merged(services.ClusterId, now, id) };
+        return builder.Build() with { Key = (keyOf ?? SegmentKeys.Merged)(services.ClusterId, now, id) };
     }
 
     /// <summary>Stores an object, and counts its cost.</summary>
@@ -79,12 +80,12 @@ internal sealed class MergeWriter(MergeServices services)
         }
         catch (ObjectStoreException)
         {
-            services.Unused.Add(merged.Id, merged.Key, merged.Bytes);
+            services.Unused.Add(merged.Id, merged.Key, bytes: 0);
             throw;
         }
         catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
         {
-            services.Unused.Add(merged.Id, merged.Key, merged.Bytes);
+            services.Unused.Add(merged.Id, merged.Key, bytes: 0);
             throw new ObjectStoreException($"{_ports.Objects.Location} made no progress for {services.PutTimeout.TotalSeconds} s.", e);
         }
     }

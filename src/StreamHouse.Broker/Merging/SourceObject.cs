@@ -54,11 +54,29 @@ internal sealed class SourceObject(SegmentRow first, MergeServices services) : I
         return Verify(row, destination.Span, from.Offset, isLast: from.Position + destination.Length == row.Length);
     }
 
+    /// <summary>Reads the object's table, once.</summary>
+    public async ValueTask<SegmentTable> GetTableAsync(CancellationToken ct) => _table ??= await ReadTableAsync(ct);
+
+    /// <summary>Whether the first batch of a slice that has records ends at or below an offset.</summary>
+    public async Task<bool> HasRecordsBelowAsync(SegmentRow row, long offset, CancellationToken ct)
+    {
+        const int HeadBytes = RecordBatchLayout.Records;
+        for (long at = row.Position; at + HeadBytes <= row.Position + row.Length; at += HeadBytes)
+        {
+            ReadOnlyMemory<byte> bytes = await ReadAsync(at, HeadBytes, row.Position + Math.Min(row.Length, 16 * HeadBytes), ct);
+            RecordBatchView head = new(bytes.Span);
+            if (head.SizeBytes != HeadBytes)
+            {
+                return head.NextOffset + (row.ByReference ? row.BaseOffset : 0) <= offset;
+            }
+        }
+        return false;
+    }
+
     /// <summary>Reads the producer snapshot of a slice.</summary>
     public async Task<ProducerSnapshot> ReadProducersAsync(SegmentRow row, CancellationToken ct)
     {
-        _table ??= await ReadTableAsync(ct);
-        if (_table.Find(row.Partition, row.Position) is not { } slice || slice.EndOffset != row.EndOffset)
+        if ((await GetTableAsync(ct)).Find(row.Partition, row.Position) is not { } slice || slice.EndOffset != row.EndOffset)
         {
             throw new SegmentFormatException($"Its table does not match the manifest for partition {row.Partition}.");
         }

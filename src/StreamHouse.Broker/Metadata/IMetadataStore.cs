@@ -7,8 +7,7 @@ namespace StreamHouse.Broker.Metadata;
 public interface IMetadataStore
     : IClusterStore, ITopicStore, ISessionStore, ILeaseStore, IManifestStore, IMergeStore, IGroupStore, IProducerIdStore, ISettingStore, IUsageStore,
         ITransactionStore, ICompactionStore, IRepairStore, IOwnerStore, IReplicaStore, IHoldStore, IBranchStore, IMirrorStore, IBalanceStore,
-        ISplitStore,
-    IQueueStore;
+        ISplitStore, IQueueStore, IReclaimStore;
 
 /// <summary>The store did not respond in time. The outcome of a change is unknown.</summary>
 public sealed class MetadataUnavailableException(string message, Exception? inner = null) : IOException(message, inner);

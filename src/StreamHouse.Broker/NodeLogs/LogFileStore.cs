@@ -67,6 +67,16 @@ internal sealed class LogFileStore(
         return new LogFileInUse(name, prepared.File, prepared.Header, used);
     }
 
+    /// <summary>Deletes the spare files, because they still have their old records.</summary>
+    public async ValueTask DeleteSparesAsync(CancellationToken ct)
+    {
+        while (_spares.TryPop(out (string Name, ILogFile File) spare))
+        {
+            await spare.File.DisposeAsync();
+            await device.DeleteAsync(spare.Name, ct);
+        }
+    }
+
     /// <summary>Removes a file from the log so that it can be reused.</summary>
     public async ValueTask RetireAsync(string name, LogFileHeader header, ILogFile file, CancellationToken ct)
     {

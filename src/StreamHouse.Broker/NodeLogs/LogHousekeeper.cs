@@ -15,6 +15,7 @@ internal sealed class LogHousekeeper(
     private bool _again;
     private bool _closed;
     private bool _backingOff;
+    private int _mustErase;
 
     /// <summary>Refused appends can be retried.</summary>
     public event Action? SpaceChanged;
@@ -35,6 +36,13 @@ internal sealed class LogHousekeeper(
             _running = true;
         }
         _ = RunAsync();
+    }
+
+    /// <summary>Deletes the spare files soon.</summary>
+    public void EraseSpares()
+    {
+        Volatile.Write(ref _mustErase, 1);
+        Wake();
     }
 
     /// <summary>Waits for the operation in progress and starts no other.</summary>
@@ -68,6 +76,14 @@ internal sealed class LogHousekeeper(
                 while (space.TakeFree() is { } free)
                 {
                     await store.RetireAsync(free.Name, free.Header, free.File, CancellationToken.None);
+                    if (space.IsErased(free.Header) && !space.Full)
+                    {
+                        await store.DeleteSparesAsync(CancellationToken.None);
+                    }
+                }
+                if (Interlocked.Exchange(ref _mustErase, 0) == 1)
+                {
+                    await store.DeleteSparesAsync(CancellationToken.None);
                 }
                 await PrepareNextAsync();
             }

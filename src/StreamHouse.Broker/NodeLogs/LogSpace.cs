@@ -13,6 +13,8 @@ internal sealed class LogSpace
     private int _promises;
     private int _largestPromise;
     private bool _refused;
+    private bool _hasRecords = true;
+    private long _erasedThrough;
 
     /// <param name="files">Oldest first. The last one is the active file.</param>
     public LogSpace(List<LogFileInUse> files)
@@ -29,6 +31,9 @@ internal sealed class LogSpace
 
     /// <summary>The disk is full, and the last append did not fit into the present files.</summary>
     public bool IsExhausted => Full && Volatile.Read(ref _refused);
+
+    /// <summary>Whether a file that <see cref="BeginErasure"/> has marked still takes frames.</summary>
+    public bool WritesToErased => IsErased(Active.Header);
 
     /// <summary>The promised space, in bytes.</summary>
     public long Promised => Volatile.Read(ref _promised);
@@ -125,6 +130,7 @@ internal sealed class LogSpace
         lock (_gate)
         {
             Active.Used += frameBytes;
+            _hasRecords = true;
             for (int i = first; i < first + count; i++)
             {
                 NodeLogEntry entry = entries[i];
@@ -156,6 +162,36 @@ internal sealed class LogSpace
             Active = _next;
             _next = null;
             return true;
+        }
+    }
+
+    /// <summary>
+    /// Marks all files for deletion instead of reuse, because a reused file keeps old records behind its new frames. Returns false if no batch
+    /// was written since the last time, or if the disk may have no room for new files.
+    /// </summary>
+    public bool BeginErasure()
+    {
+        lock (_gate)
+        {
+            if (!_hasRecords || Full)
+            {
+                return false;
+            }
+
+            // The next file may be in preparation.
+            (_hasRecords, _erasedThrough) = (false, Active.Header.Sequence + 1);
+            return true;
+        }
+    }
+
+    public bool IsErased(in LogFileHeader file) => file.Sequence <= Volatile.Read(ref _erasedThrough);
+
+    /// <summary>Ends a marked active file early, unless batches were promised its space. Only the writer calls it.</summary>
+    public bool TryLeaveErased()
+    {
+        lock (_gate)
+        {
+            return WritesToErased && _promises == 0 && !Full && TryRollOver();
         }
     }
 

@@ -371,7 +371,7 @@ internal sealed class LogWriter : IAsyncDisposable
     /// <summary>Writes an empty frame. Its durable position proves that everything before it was synced.</summary>
     private async ValueTask ProveAsync()
     {
-        if (_failure is null && _space.Active.Used == _space.Active.Header.Length && _space.TryRollOver())
+        if (_failure is null && ((_space.Active.Used == _space.Active.Header.Length && _space.TryRollOver()) || _space.TryLeaveErased()))
         {
             RolledOver?.Invoke();
         }

@@ -153,6 +153,24 @@ public sealed class NodeLog : IAsyncDisposable
     /// <summary>Records the calls of <see cref="MarkTiered"/> soon, even if no batch follows. Recovery then notices old metadata.</summary>
     internal void WriteHints() => _writer.WriteHints();
 
+    /// <summary>Has the present files deleted once their batches are tiered.</summary>
+    internal void BeginErasure()
+    {
+        if (_space.BeginErasure())
+        {
+            _housekeeper.EraseSpares();
+        }
+    }
+
+    /// <summary>Has the writer go on to the next file when it is idle, if its file must go. An erasure needs two such steps.</summary>
+    internal void ContinueErasure()
+    {
+        if (_space.WritesToErased && !_space.Full)
+        {
+            _writer.WriteHints();
+        }
+    }
+
     /// <summary>Queues a batch for the writer. Never blocks. Batches are written and completed in the order of the calls.</summary>
     public void Append(NodeLogEntry entry)
     {

@@ -21,7 +21,11 @@ internal sealed class LocalServer(
     LedPartitions led, PartitionMarks marks, IZoneTraffic zones, CostAccounts cost, ActivityHistory activity, LagHistory history,
     Func<BrokerStatus> status, TimeProvider clock, bool forwardsAll) : IServerInfo
 {
+    private static readonly TimeSpan SpaceWaitMax = TimeSpan.FromSeconds(1);
+
     private readonly SharedScan<ObjectTotals> _objects = new(metadata.MeasureObjectsAsync, clock);
+    private readonly SharedScan<(long, long)> _space = new(
+        async ct => (await metadata.MeasureDeadBytesAsync(ct), await metadata.MeasureHeldBytesAsync(ct)), clock);
 
     public Guid Incarnation => leadership.Incarnation;
 
@@ -51,6 +55,22 @@ internal sealed class LocalServer(
         Dictionary<TopicPartition, PartitionStatus> partitions = (await marks.ReadAsync([.. known], ct)).ToDictionary(p => p.Partition);
         GroupLag lag = GroupLag.Of(offsets, partitions.GetValueOrDefault);
         int readers = (await groups.ListGroupsAsync(ct)).Count(group => group.ProtocolType != ServiceProtocol.ProtocolType);
-        return new BrokerUsage(objects.Objects, objects.Bytes, readers, lag);
+        (long? dead, long? held) = await TryMeasureSpaceAsync(ct);
+        return new BrokerUsage(objects.Objects, objects.Bytes, readers, lag) { DeadBytes = dead > objects.Bytes ? objects.Bytes : dead, HeldBytes = held };
     });
+
+    // A large manifest takes long, and a leader of the metadata that has an older version refuses the calls. Neither is a fault.
+    private async Task<(long? Dead, long? Held)> TryMeasureSpaceAsync(CancellationToken ct)
+    {
+        using CancellationTokenSource late = new(SpaceWaitMax, clock);
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(ct, late.Token);
+        try
+        {
+            return await _space.ReadAsync(limit.Token);
+        }
+        catch (Exception e) when (e is OperationCanceledException or BrokerException { Code: BrokerErrorCode.InvalidRequest })
+        {
+            return default;
+        }
+    }
 }

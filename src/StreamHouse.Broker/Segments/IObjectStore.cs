@@ -13,6 +13,9 @@ public interface IObjectStore
     /// </summary>
     bool IsLocal => false;
 
+    /// <summary>Whether the store knows that it has no room, also without a failed write of this process. It costs no I/O.</summary>
+    bool IsFull => false;
+
     /// <summary>How many requests the store needs to write an object of a size.</summary>
     int RequestsToPut(long bytes) => 1;
 

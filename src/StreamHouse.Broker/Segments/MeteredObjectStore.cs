@@ -16,6 +16,9 @@ public sealed class MeteredObjectStore(IObjectStore inner, BrokerMetrics metrics
     public bool IsLocal => inner.IsLocal;
 
     /// <inheritdoc/>
+    public bool IsFull => inner.IsFull;
+
+    /// <inheritdoc/>
     public TimeSpan ColdChargeMin => inner.ColdChargeMin;
 
     /// <inheritdoc/>

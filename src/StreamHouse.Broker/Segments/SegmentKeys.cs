@@ -10,6 +10,7 @@ public static class SegmentKeys
     private const string MilestoneExtension = ".json";
     private const string SharedFolder = "/data/shared/";
     private const string ParkedFolder = "/data/parked/";
+    private const string MovedFolder = "/data/merged/moved/";
     private const int IdChars = 36;
     private const int NumberDigits = 20;
 
@@ -49,6 +50,9 @@ public static class SegmentKeys
         CultureInfo.InvariantCulture,
         $"{clusterId:D}/data/{partition.Topic.Value:N}/{partition.Partition}/{baseOffset:D20}-{objectId:D}{Extension}");
 
+    /// <summary>Whether a key is one of <see cref="Single"/>.</summary>
+    internal static bool IsSingle(string key) => TryParseObjectId(key, out _) && key[^(IdChars + Extension.Length + 1)] == '-';
+
     /// <summary>Key of an object with slices of several partitions.</summary>
     public static string Mixed(Guid clusterId, DateTimeOffset created, Guid objectId) => string.Create(
         CultureInfo.InvariantCulture,
@@ -67,6 +71,13 @@ public static class SegmentKeys
     /// <summary>Key of an object that replaces slices of other objects.</summary>
     public static string Merged(Guid clusterId, DateTimeOffset created, Guid objectId) => string.Create(
         CultureInfo.InvariantCulture, $"{MergedPrefix(clusterId)}{created.UtcDateTime:yyyy'/'MM'/'dd}/{objectId:D}{Extension}");
+
+    /// <summary>Key of an object with the live slices of objects that have dead bytes. It counts as merged.</summary>
+    internal static string Moved(Guid clusterId, DateTimeOffset created, Guid objectId) => string.Create(
+        CultureInfo.InvariantCulture, $"{clusterId:D}{MovedFolder}{created.UtcDateTime:yyyy'/'MM'/'dd}/{objectId:D}{Extension}");
+
+    /// <summary>Whether a key is one of <see cref="Moved"/>. Such an object may use a reserve, because it lets larger ones be deleted.</summary>
+    public static bool IsMoved(string key) => key.Contains(MovedFolder, StringComparison.Ordinal);
 
     /// <summary>Key of an object that an API server stores for appends by reference. A leader derives it from the id.</summary>
     public static string Shared(Guid clusterId, Guid objectId) => $"{clusterId:D}{SharedFolder}{objectId:D}{Extension}";

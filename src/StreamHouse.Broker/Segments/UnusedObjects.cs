@@ -17,6 +17,7 @@ internal sealed class UnusedObjects(IManifestStore manifest, ILogger logger)
     private bool _isSending;
 
     /// <summary>Queues an object for a tombstone. Its PUT may have failed, or may still arrive.</summary>
+    /// <param name="bytes">0 after a failed PUT, so that its deletion does not count as freed space.</param>
     public void Add(Guid id, string key, long bytes)
     {
         lock (_lock)

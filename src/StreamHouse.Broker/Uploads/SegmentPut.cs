@@ -109,10 +109,12 @@ internal sealed class SegmentPut(
         }
         long started = services.Clock.GetTimestamp();
         SegmentObject? segment = null;
+        long storedBytes = 0;
         try
         {
             segment = Build();
             await services.Objects.PutAsync(segment.Key, segment.Content, limit, limit.Token);
+            storedBytes = segment.Bytes;
             times.Note(services.Clock.GetElapsedTime(started));
             services.Metrics.Usage.CountPut(
                 slices.Select(static s => (s.Partition.Partition.Topic, s.Bytes)), services.Objects.RequestsToPut(segment.Bytes));
@@ -131,7 +133,7 @@ internal sealed class SegmentPut(
         }
         if (segment is not null && !ReferenceEquals(segment, Volatile.Read(ref _stored)))
         {
-            services.Unused.Add(segment.Id, segment.Key, segment.Bytes);
+            services.Unused.Add(segment.Id, segment.Key, storedBytes);
         }
     }
 

@@ -216,7 +216,11 @@ internal sealed class SegmentUploader : IBypassUploads, IAsyncDisposable
     {
         long bytes = slices.Sum(static s => s.Bytes);
         Interlocked.Add(ref _bytesInFlight, bytes);
-        await RunOrFailAsync(() => _upload.RunAsync(slices, _stopped.Token));
+        foreach (Task upload in UploadShares.Divide(slices, bytes, _services.Objects.IsLocal)
+            .ConvertAll(some => RunOrFailAsync(() => _upload.RunAsync(some, _stopped.Token))))
+        {
+            await upload;
+        }
         Interlocked.Add(ref _bytesInFlight, -bytes);
 
         // Not earlier: after an unexpected error, the next upload of these partitions must see that the uploader has stopped.

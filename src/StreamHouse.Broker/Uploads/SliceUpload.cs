@@ -101,7 +101,9 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
                 services.Metrics.UploadSucceeded(services.Clock.GetElapsedTime(started), segment.Bytes);
 
                 // A parked object says nothing about the bucket. It only ends the failure that this upload has reported.
-                if (attempt > 1 || !SegmentKeys.IsParked(segment.Key))
+                // A small object can fit into a store that is still too full for another upload.
+                pending.LacksRoom = false;
+                if ((attempt > 1 || !SegmentKeys.IsParked(segment.Key)) && !services.Health.Objects.Uploads.LackRoom)
                 {
                     services.Health.Objects.WriteSucceeded();
                 }
@@ -118,6 +120,7 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
                     ? new TimeoutException($"{services.Objects.Location} made no progress for {options.UploadTimeout.TotalSeconds} s.", e)
                     : e;
                 services.Metrics.UploadFailed(services.Clock.GetElapsedTime(started));
+                pending.LacksRoom = error is ObjectStoreFullException;
                 services.Health.Objects.WriteFailed(error);
                 Trace(slices, AppendStep.Upload, started, 0, error.Message);
                 UploadLog.UploadFailed(services.Logger, attempt, slices.Count, error.Message);

@@ -49,8 +49,12 @@ internal static class StatusCommand
             .Add("cluster id", status.ClusterId.ToString())
             .Add("topics", TopicsOf(status))
             .Add("groups", GroupsOf(status))
-            .Add("objects", $"{ObjectsOf(status)}, stored in {PlaceOf(status)}")
-            .Add("memory", $"{ByteText.Format(status.TailBytes)} for records that are not yet in objects");
+            .Add("objects", $"{ObjectsOf(status)}, stored in {PlaceOf(status)}");
+        if (status.Objects is { LiveBytes: { } live, DeadBytes: { } dead, HeldBytes: { } held })
+        {
+            fields.Add("space", $"{ByteText.Format(live)} live, {ByteText.Format(dead)} dead, {ByteText.Format(held)} held until deletion");
+        }
+        fields.Add("memory", $"{ByteText.Format(status.TailBytes)} for records that are not yet in objects");
         if (status.DataDirectory.Length > 0 && status.Mode != "distributed")
         {
             fields.Add("node log", $"{ByteText.Format(status.NodeLogBytes)} reserved on disk");
@@ -121,6 +125,12 @@ internal static class StatusCommand
         {
             json.WriteNumber("count", objects.Objects);
             json.WriteNumber("bytes", objects.Bytes);
+        }
+        if (status.Objects is { LiveBytes: { } live, DeadBytes: { } dead, HeldBytes: { } held })
+        {
+            json.WriteNumber("liveBytes", live);
+            json.WriteNumber("deadBytes", dead);
+            json.WriteNumber("heldBytes", held);
         }
         json.WriteEndObject();
         json.WriteNumber("tailBytes", status.TailBytes);

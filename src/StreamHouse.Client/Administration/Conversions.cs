@@ -124,7 +124,10 @@ internal static class Conversions
             Fault = status.Fault.Length > 0 ? status.Fault : null,
             Warnings = status.Warnings,
             IsReady = !status.IsUnavailable,
-            Objects = status.Objects is { } objects ? new ObjectUsage(objects.Objects, objects.Bytes) : null,
+            Objects = status.Objects is not { } objects ? null : new ObjectUsage(objects.Objects, objects.Bytes)
+            {
+                DeadBytes = objects.HasDeadBytes ? objects.DeadBytes : null, HeldBytes = objects.HasHeldBytes ? objects.HeldBytes : null,
+            },
             Groups = status.Groups is { } groups ? new GroupUsage(groups.Groups, groups.Lag, groups.SlowestGroup, groups.SlowestLag) : null,
             DiskBytes = status.DiskBytes,
             DiskFreeBytes = status.DiskFreeBytes,

@@ -70,6 +70,10 @@ internal sealed class StatusService(IBroker broker, ServerIdentity identity, Tim
         {
             BrokerUsage usage = await broker.Server.MeasureUsageAsync(limit.Token);
             response.Objects = new ObjectUsage { Objects = usage.Objects, Bytes = usage.ObjectBytes };
+            if (usage is { DeadBytes: { } dead, HeldBytes: { } held })
+            {
+                (response.Objects.DeadBytes, response.Objects.HeldBytes) = (dead, held);
+            }
             response.Groups = new GroupUsage
             {
                 Groups = usage.Groups,

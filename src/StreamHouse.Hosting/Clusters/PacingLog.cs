@@ -6,6 +6,8 @@ namespace StreamHouse.Hosting.Clusters;
 /// <summary>The log of a node's replicas. It reports its syncs, so that the copies of objects on the same disk take turns with it.</summary>
 internal sealed class PacingLog(IRaftLog log, DiskTurns turns) : IRaftLog
 {
+    public TimeSpan? TidyInterval => log.TidyInterval;
+
     public IReadOnlyCollection<StoredGroup> Recover() => log.Recover();
 
     public void Write(ReadOnlySpan<LogRecord> records)
@@ -18,6 +20,8 @@ internal sealed class PacingLog(IRaftLog log, DiskTurns turns) : IRaftLog
         }
         turns.NoteSync(bytes);
     }
+
+    public bool Tidy() => log.Tidy();
 
     public void Dispose() => log.Dispose();
 }

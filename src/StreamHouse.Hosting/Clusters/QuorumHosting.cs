@@ -1,5 +1,6 @@
 using StreamHouse.Broker;
 using StreamHouse.Broker.Cluster;
+using StreamHouse.Broker.Lifecycle;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Hosting.Engines;
@@ -138,7 +139,10 @@ internal sealed class QuorumHosting(Surroundings host, DataFolder? folder, Liste
 
         IRaftLog OpenLog()
         {
-            FileLog log = new(options.Path, fileBytes) { HasVerifiedEntries = true };
+            FileLog log = new(options.Path, fileBytes)
+            {
+                HasVerifiedEntries = true, Erasure = new(host.Settings.Get<LifecycleOptions>().EraseWithin / 2, TimeProvider.System),
+            };
             return host.Node?.Files is FolderObjectStore copies ? new PacingLog(log, copies.Turns) : log;
         }
     }

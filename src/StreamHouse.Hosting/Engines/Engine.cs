@@ -1,6 +1,7 @@
 using StreamHouse.Broker;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Diagnostics;
+using StreamHouse.Broker.Lifecycle;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Mirroring.Links;
 using StreamHouse.Broker.NodeLogs;
@@ -163,7 +164,7 @@ internal sealed class Engine : IAsyncDisposable
             FreeMemory = MemoryPages.Release,
             PrepareMemory = MemoryPages.Prepare,
             AllocateHugePages = MemoryPages.HasHugePages ? MemoryPages.AllocateForDisk : null,
-            CacheReads = OpenCache(host, metrics, undo),
+            CacheReads = OpenCache(host, stores.Metadata, metrics, loops, undo),
             Tracer = tracer,
             Payloads = registry.Payloads,
             LetterMasks = new LetterMasks(access),
@@ -217,7 +218,8 @@ internal sealed class Engine : IAsyncDisposable
         };
     }
 
-    private static Func<IObjectStore, IObjectStore>? OpenCache(Surroundings host, BrokerMetrics metrics, Undo undo)
+    private static Func<IObjectStore, IObjectStore>? OpenCache(
+        Surroundings host, IManifestStore manifest, BrokerMetrics metrics, BackgroundLoops loops, Undo undo)
     {
         if (host.Settings.Get<DiskCacheOptions>() is not { Folder.Length: > 0 } options)
         {
@@ -225,6 +227,15 @@ internal sealed class Engine : IAsyncDisposable
         }
         DiskCache cache = new(options, host.Options.Platform, metrics.Meter, host.Clock, host.Logs.CreateLogger<DiskCache>());
         undo.Add(cache.DisposeAsync);
+        TimeSpan interval = TimeSpan.FromTicks(Math.Min(host.Settings.Get<LifecycleOptions>().EraseWithin.Ticks / 16, TimeSpan.TicksPerHour));
+        CancellationTokenSource stop = undo.Keep(new CancellationTokenSource());
+        Task erasing = loops.RepeatAsync(
+            BackgroundLoop.Collection, () => interval, ct => cache.DropDeletedAsync(manifest.FilterKnownAsync, ct), stop.Token);
+        undo.Add(async () =>
+        {
+            await stop.CancelAsync();
+            await erasing;
+        });
         return cache.Wrap;
     }
 

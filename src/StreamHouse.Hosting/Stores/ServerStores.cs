@@ -55,6 +55,7 @@ internal sealed record ServerStores(IMetadataStore Metadata, IAccessStore Access
         SqlMetadataStore metadata = await OpenMetadataAsync(folder, settings, clock, logs, ct);
         undo.Add(metadata.DisposeAsync);
         IObjectStore objects = await OpenObjectsAsync(folder, settings, logs, undo, ct);
+        (objects as FolderObjectStore)?.TryMakeRoom = metadata.TryLendReserve;
         ILogDevice device = folder is null ? new NoLogDevice()
             : undo.Keep(new FolderLogDevice(folder.PathOf("wal"), platform: folder.Platform) { Turns = (objects as FolderObjectStore)?.Turns });
         return new ServerStores(metadata, objects, device);

@@ -27,6 +27,7 @@ public sealed class FileLog : IRaftLog
     private SafeFileHandle? _lock;
     private LogFile? _current;
     private long _liveBytes;
+    private long _erasedThrough;
     private bool _isWritable;
     private bool _isFileOutdated;
 
@@ -42,6 +43,12 @@ public sealed class FileLog : IRaftLog
 
     /// <summary>Whether each new entry has its right checksum, as those of a host do. The log then does not read large ones to compute its own.</summary>
     internal bool HasVerifiedEntries { get; init; }
+
+    /// <summary>Null if files go only when the log has grown.</summary>
+    internal LogErasure? Erasure { get; init; }
+
+    /// <inheritdoc/>
+    public TimeSpan? TidyInterval => Erasure?.CheckInterval;
 
     /// <inheritdoc/>
     public IReadOnlyCollection<StoredGroup> Recover()
@@ -81,6 +88,7 @@ public sealed class FileLog : IRaftLog
         foreach (ref readonly LogRecord record in records)
         {
             StoredGroup group = Apply(record);
+            Erasure?.NoteChange();
             Add(record, HasVerifiedEntries);
             if (record.Kind is LogRecordKind.Snapshot or LogRecordKind.Compaction)
             {
@@ -94,6 +102,30 @@ public sealed class FileLog : IRaftLog
         _files[^1].Bytes = _current.Position;
         DeleteOldestFiles(unused);
         _isWritable = true;
+    }
+
+    /// <inheritdoc/>
+    public bool Tidy()
+    {
+        if (Erasure is null || !_isWritable)
+        {
+            return false;
+        }
+        if (Erasure.TryBegin())
+        {
+            // A file that is used again keeps old records behind its new frames.
+            while (_spares.TryPop(out string? spare))
+            {
+                File.Delete(spare);
+            }
+            (_erasedThrough, _isFileOutdated) = (_files[^1].Number, true);
+        }
+        if (_files[0].Number > _erasedThrough)
+        {
+            return false;
+        }
+        Write([]);
+        return true;
     }
 
     /// <summary>Closes the files and unlocks the folder.</summary>
@@ -239,10 +271,10 @@ public sealed class FileLog : IRaftLog
         }
     }
 
-    /// <summary>Copies images only when over half of the log is garbage. Each write copies a limited amount, so that it stays short.</summary>
+    /// <summary>Copies images only in an erasure, or when over half of the log is garbage. Each write copies a limited amount.</summary>
     private void CopySlowGroupsForward()
     {
-        if (_files.Count < 3 || _files.Sum(f => f.Bytes) <= 2 * (_liveBytes + _fileBytes))
+        if (_files[0].Number > _erasedThrough && (_files.Count < 3 || _files.Sum(f => f.Bytes) <= 2 * (_liveBytes + _fileBytes)))
         {
             return;
         }
@@ -263,7 +295,7 @@ public sealed class FileLog : IRaftLog
         {
             Invariant.Check(_files.Count > 1 && !(_pins.Oldest <= _files[0].Number), "No group needs a file that is deleted.");
             string path = LogFile.PathOf(_folder, _files[0].Number);
-            if (_spares.Count < SparesMax)
+            if (_spares.Count < SparesMax && _files[0].Number > _erasedThrough)
             {
                 _spares.Push(path + SpareExtension);
                 File.Move(path, _spares.Peek());

@@ -13,4 +13,10 @@ public interface IRaftLog : IDisposable
     /// snapshot. Payloads never change, so the log may keep them. Any exception stops the host.
     /// </summary>
     void Write(ReadOnlySpan<LogRecord> records);
+
+    /// <summary>How often an idle host calls <see cref="Tidy"/>. Null for never.</summary>
+    TimeSpan? TidyInterval => null;
+
+    /// <summary>Does a step of the log's own work between writes. Returns true if another step may be due. Any exception stops the host.</summary>
+    bool Tidy() => false;
 }

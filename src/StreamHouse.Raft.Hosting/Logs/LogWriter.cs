@@ -24,6 +24,7 @@ internal sealed class LogWriter
     private readonly List<LogRecord> _records = [];
     private readonly List<IWriteWaiter> _waiters = [];
     private readonly Queue<(List<LogRecord> Records, long Bytes, IWriteWaiter Waiter)> _queue = [];
+    private ITimer? _timer;
     private long _queuedBytes;
     private long _writeBegan;
     private bool _hasFailed;
@@ -41,7 +42,12 @@ internal sealed class LogWriter
     /// <summary>The size of the records that wait behind the present write.</summary>
     public long QueuedBytes => Volatile.Read(ref _queuedBytes);
 
-    public void Start() => _loop.Start();
+    public void Start()
+    {
+        // A loop that waits with a timeout wakes more slowly for each write.
+        _timer = _log.TidyInterval is { } interval ? _clock.CreateTimer(_ => _loop.Wake(), null, interval, interval) : null;
+        _loop.Start();
+    }
 
     /// <summary>Queues records. The caller must not change the list until the waiter is called.</summary>
     public void Write(List<LogRecord> records, IWriteWaiter waiter)
@@ -68,7 +74,11 @@ internal sealed class LogWriter
     }
 
     /// <summary>Waits for the present write, and drops the queued ones.</summary>
-    public void Stop() => _loop.Stop();
+    public void Stop()
+    {
+        _timer?.Dispose();
+        _loop.Stop();
+    }
 
     private TimeSpan WriteNext()
     {
@@ -88,7 +98,7 @@ internal sealed class LogWriter
             _waiters.ForEach(static waiter => waiter.OnDurable());
             _records.Clear();
             _waiters.Clear();
-            return hasMore ? TimeSpan.Zero : Timeout.InfiniteTimeSpan;
+            return _log.Tidy() || hasMore ? TimeSpan.Zero : Timeout.InfiniteTimeSpan;
         }
         catch (Exception e)
         {

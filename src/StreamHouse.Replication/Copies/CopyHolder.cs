@@ -16,11 +16,21 @@ internal sealed class CopyHolder(INodeFolder folder, ICopyStore rows, RosterBook
     private readonly KeyedGates _gates = new();
     private readonly Lock _lock = new();
     private readonly HashSet<string> _newKeys = [];
+    private long _refusedBytes;
 
     public IObjectStore Files => folder.Objects;
 
-    /// <summary>Whether the disk has less than an object's room above the reserve.</summary>
-    public bool IsFull => !HasRoomFor(ReadBytes);
+    /// <summary>Whether the disk has less than an object's room above the reserve. After a refusal, that object's size counts until it fits.</summary>
+    public bool IsFull
+    {
+        get
+        {
+            long refused = Interlocked.Read(ref _refusedBytes);
+            bool isFull = !HasRoomFor(Math.Max(ReadBytes, refused));
+            Interlocked.CompareExchange(ref _refusedBytes, isFull ? refused : 0, refused);
+            return isFull;
+        }
+    }
 
     /// <summary>Whether this process has lately registered the file of a key. Any other file may be that of a PUT that has lost the key.</summary>
     public bool HasNewCopy(string key)
@@ -108,8 +118,10 @@ internal sealed class CopyHolder(INodeFolder folder, ICopyStore rows, RosterBook
     // Equal disks fill together. Without the reserve, all logs would fail at once, and no topic could be deleted.
     private async Task<bool> TryPutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, bool isOwn, CancellationToken ct)
     {
-        if (!HasRoomFor(Math.Max(ReadBytes, content.Sum(static piece => (long)piece.Length))))
+        long bytes = Math.Max(ReadBytes, content.Sum(static piece => (long)piece.Length));
+        if (!HasRoomFor(SegmentKeys.IsMoved(key) ? bytes - (book.Options.ReservedBytes / 2) : bytes))
         {
+            Interlocked.Exchange(ref _refusedBytes, bytes);
             throw new ObjectStoreFullException(
                 $"The disk of node '{book.Options.Name}' has only the {book.Options.ReservedBytes >> 20} MiB left that its log needs "
                 + "(Cluster:ReservedBytes). Delete topics, shorten their retention, or add space.");

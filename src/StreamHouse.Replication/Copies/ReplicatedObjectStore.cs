@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Buffers;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Replication.Rosters;
 
@@ -16,6 +17,10 @@ internal sealed class ReplicatedObjectStore(CopyWriter writer, CopyReader reader
 
     /// <summary>No other database can reach these objects, so no start has to wait for the silence of one.</summary>
     public bool IsLocal => true;
+
+    /// <summary>Whether so many members are full that a write would fail even if all others were live.</summary>
+    public bool IsFull => book.Roster is { } roster && book.News.Nodes.Count(n => n is { IsFull: true, IsLive: true }) is > 0 and var full
+        && roster.Nodes.Count(n => n.State == NodeState.Member) - full < roster.Shape.CopiesMin;
 
     public Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct)
     {

@@ -72,14 +72,26 @@ internal sealed class BlockIndex(DiskCacheOptions options)
         }
     }
 
+    /// <summary>The objects that have blocks.</summary>
+    public HashSet<Guid> ListSegments()
+    {
+        lock (_lock)
+        {
+            return [.. _blocks.Keys.Select(id => id.Segment)];
+        }
+    }
+
     /// <summary>Rejects all blocks of an object.</summary>
-    public void Reject(Guid segment)
+    public void Reject(Guid segment) => Reject([segment]);
+
+    /// <summary>Rejects all blocks of some objects.</summary>
+    public void Reject(HashSet<Guid> segments)
     {
         lock (_lock)
         {
             foreach ((BlockId id, LinkedListNode<CachedBlock> node) in _blocks)
             {
-                if (id.Segment == segment)
+                if (segments.Contains(id.Segment))
                 {
                     Reject(node);
                 }

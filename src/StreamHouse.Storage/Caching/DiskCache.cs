@@ -17,6 +17,7 @@ public sealed class DiskCache : IAsyncDisposable
 
     // Each read blocks a thread, and a disk that hangs must not take them all.
     private const int ReadsMax = 32;
+    private const int ObjectsPerQuery = 1000;
 
     private readonly IBlockFiles _files;
     private readonly BlockIndex _index;
@@ -47,6 +48,20 @@ public sealed class DiskCache : IAsyncDisposable
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _writer.DisposeAsync();
+
+    /// <summary>Deletes the blocks of the objects that the collector has deleted.</summary>
+    /// <param name="filterKnown">Returns those of the given objects that still exist.</param>
+    /// <param name="ct">Cancels the search.</param>
+    internal async Task DropDeletedAsync(Func<IReadOnlyCollection<Guid>, CancellationToken, Task<IReadOnlySet<Guid>>> filterKnown, CancellationToken ct)
+    {
+        HashSet<Guid> deleted = _index.ListSegments();
+        foreach (Guid[] some in deleted.ToArray().Chunk(ObjectsPerQuery))
+        {
+            deleted.ExceptWith(await filterKnown(some, ct));
+        }
+        _index.Reject(deleted);
+        _writer.Sweep();
+    }
 
     /// <summary>Completes when the folder is open, and the blocks of earlier reads are written.</summary>
     internal Task FlushAsync() => _writer.FlushAsync();

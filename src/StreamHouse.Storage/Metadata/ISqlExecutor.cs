@@ -28,6 +28,9 @@ internal interface ISqlExecutor : IAsyncDisposable
     /// <summary>Takes back the reserve that <see cref="FreeAsync"/> has used. Returns false if the disk has no room for it.</summary>
     bool TryRegainReserve() => true;
 
+    /// <summary>Frees a part of that reserve for an object that lets larger ones be deleted. Returns false if only half of it is left.</summary>
+    bool TryLendReserve() => false;
+
     /// <summary>Reserves disk space for <see cref="FreeAsync"/>, if the database is a local file.</summary>
     void FillReserve()
     {

@@ -37,6 +37,8 @@ internal sealed class MeteredSqlExecutor(ISqlExecutor inner, BrokerMetrics metri
 
     public void FillReserve() => inner.FillReserve();
 
+    public bool TryLendReserve() => inner.TryLendReserve();
+
     public bool TryRegainReserve() => inner.TryRegainReserve();
 
     public void Distrust(Exception cause) => inner.Distrust(cause);

@@ -61,6 +61,9 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
     /// <summary>Whether new objects may stay in the page cache, while consumers ask for pinned pages (ADR 11).</summary>
     public bool CachesWrites { get; init; }
 
+    /// <summary>Frees some space on a full disk, for an object with moved slices. Returns false if it cannot.</summary>
+    internal Func<bool>? TryMakeRoom { get; set; }
+
     /// <summary>Opens a folder that a running server may own, or that does not exist. The caller must only read and list.</summary>
     public static FolderObjectStore OpenForReading(FolderStoreOptions options) => new(options, Platform.Native, prepare: false);
 
@@ -148,12 +151,22 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
     {
         ObjectKey.ThrowIfInvalid(key);
         ArgumentNullException.ThrowIfNull(content);
-        return _writes.RunAsync(
-            () => FolderErrors.Wrap("store", key, () =>
+        return _writes.RunAsync(Put, ct);
+
+        bool Put()
+        {
+            while (true)
             {
-                _writer.Put(key, content, progress, cached, ct);
-                return true;
-            }),
-            ct);
+                try
+                {
+                    FolderErrors.Wrap("store", key, () => _writer.Put(key, content, progress, cached, ct));
+                    return true;
+                }
+                catch (ObjectStoreFullException) when (SegmentKeys.IsMoved(key) && TryMakeRoom?.Invoke() == true)
+                {
+                    // Try again with the freed space.
+                }
+            }
+        }
     }
 }

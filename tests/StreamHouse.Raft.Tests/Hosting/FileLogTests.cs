@@ -56,6 +56,28 @@ public sealed class FileLogTests : IDisposable
     }
 
     [Fact]
+    public void An_erasure_leaves_no_dropped_entry_in_any_file_and_keeps_the_others()
+    {
+        byte[] secret = [.. "secret"u8, .. new byte[FileBytes / 4]];
+        using (FileLog log = new(_folder, FileBytes) { Erasure = new(TimeSpan.Zero, TimeProvider.System) })
+        {
+            log.Recover();
+            log.Write([new(1, LogRecordKind.Snapshot, 1, 0, 0, default), new(2, LogRecordKind.Snapshot, 1, 0, 0, default)]);
+            for (int index = 1; index <= 20; index++)
+            {
+                log.Write([new(1, LogRecordKind.Entry, 1, index, 0, secret), new(2, LogRecordKind.Entry, 1, index, 0, "kept"u8.ToArray())]);
+                log.Write([new(1, LogRecordKind.Compaction, 1, index, 0, default)]);
+            }
+
+            Enumerable.Range(0, 20).Select(_ => log.Tidy()).ShouldContain(false);
+        }
+
+        Directory.GetFiles(_folder).Where(file => File.ReadAllBytes(file).AsSpan().IndexOf("secret"u8) >= 0).ShouldBeEmpty();
+        using FileLog again = new(_folder, FileBytes);
+        again.Recover().OrderBy(group => group.Id).Select(group => group.Entries.Count).ShouldBe([0, 20]);
+    }
+
+    [Fact]
     public void Checksum_of_a_frame_is_combined_from_those_of_verified_entries()
     {
         Random random = new(5);

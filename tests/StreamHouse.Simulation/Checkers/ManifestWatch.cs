@@ -80,7 +80,13 @@ internal sealed class ManifestWatch(SimWorld world, LogModel model)
             case true when transaction.Argument is MergeCommit merge:
                 foreach (MergedSlice merged in merge.Slices)
                 {
-                    CheckRecords(merge.Key, merge.Bytes, merged.Slice);
+                    CheckRecords(merge.Key, merge.Bytes, merged.Slice, mayBeTrimmed: true);
+                }
+                break;
+            case true when transaction.Argument is MoveCommit move:
+                foreach (MovedSlice moved in move.Slices)
+                {
+                    CheckRecords(move.Key, move.Bytes, moved.Slice, mayBeTrimmed: true);
                 }
                 break;
         }
@@ -163,7 +169,7 @@ internal sealed class ManifestWatch(SimWorld world, LogModel model)
         CheckRecords(commit.Key, commit.Bytes, slice);
     }
 
-    private void CheckRecords(string key, long bytes, SliceCommit slice)
+    private void CheckRecords(string key, long bytes, SliceCommit slice, bool mayBeTrimmed = false)
     {
         _committedKeys.Add(key);
         if (world.Bucket.Find(key) is not { } stored || stored.Bytes.Length != bytes)
@@ -171,6 +177,15 @@ internal sealed class ManifestWatch(SimWorld world, LogModel model)
             throw new InvariantException($"{slice.Partition}: a slice was committed in {key}, which is not in the bucket.");
         }
         long offset = slice.BaseOffset;
+        if (mayBeTrimmed && slice.Records < slice.EndOffset - slice.BaseOffset)
+        {
+            // The simulated store completes at once. A deleted topic may have lost its leases.
+            offset = slice.EndOffset - slice.Records;
+            if (world.Database.Store.ReadLeasesAsync([slice.Partition], CancellationToken.None).Result is [{ } lease] && lease.LogStartOffset < offset)
+            {
+                throw new InvariantException($"{slice.Partition}: {key} lacks the records below {offset}, but the log starts at {lease.LogStartOffset}.");
+            }
+        }
         PartitionModel log = model[slice.Partition];
         foreach ((long stamped, ulong hash) in RecordMaker.Read(stored.Bytes.AsSpan((int)slice.Position, (int)slice.Length)))
         {

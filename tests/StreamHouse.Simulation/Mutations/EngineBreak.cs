@@ -680,4 +680,13 @@ internal enum EngineBreak
 
     /// <summary>A server exports the queues after a checkpoint's uploads.</summary>
     QueuesAfterFlush,
+
+    /// <summary>A moved slice loses the batch that contains the log start.</summary>
+    TrimLiveBatch,
+
+    /// <summary>A slice moves without its producer state.</summary>
+    MoveWithoutProducers,
+
+    /// <summary>The maintainer believes that an object with a live slice has no dead ones.</summary>
+    KeepDeadSlices,
 }

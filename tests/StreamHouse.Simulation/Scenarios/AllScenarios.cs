@@ -21,7 +21,7 @@ internal static class AllScenarios
         new SingleNode(), new SharedCluster(), new ManyProducers(), new Moves(), new AbsentMetadata(), new ApiServers(), new ZoneReaders(),
         new Forwarding(), new References(), new Transactions(isLocal: false), new Transactions(isLocal: true),
         new GroupProtocols(), new LostStores(), new RaftNodes(), new RaftEngines(), new QuorumTopics(), new PlannedQuorum(), new LongWrites(),
-        new RecoveryScenario(), new MirrorScenario(), new ActiveScenario(), new LateSchemas(),
+        new RecoveryScenario(), new MirrorScenario(), new ActiveScenario(), new LateSchemas(), new DeadBytes(),
         .. BalanceScenarios.Every, .. ColdScenarios.Every, .. SplitScenarios.Every, new QueueScenario(), new ShareMembers(),
         new MixedScenario(),
     ];

@@ -36,6 +36,7 @@ internal static class EngineOptions
             OrphanScanInterval = TimeSpan.FromSeconds(45),
             OrphanAge = TimeSpan.FromMinutes(2),
             OrphanRetention = TimeSpan.Zero,
+            EraseWithin = TimeSpan.FromMinutes(4),
         },
     };
 }

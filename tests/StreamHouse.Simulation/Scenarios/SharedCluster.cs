@@ -47,14 +47,16 @@ internal sealed class SharedCluster : Scenario
     /// <param name="nodes">The number of processes that lead partitions.</param>
     /// <param name="others">The number of processes that lead none.</param>
     /// <param name="byReference">See <see cref="ClusterMembership.AppendsByReference"/>.</param>
-    public static async Task StartAsync(SimRun run, int nodes, int others = 0, bool byReference = false)
+    /// <param name="options">By default <see cref="EngineOptions.Small"/>.</param>
+    public static async Task StartAsync(SimRun run, int nodes, int others = 0, bool byReference = false, BrokerOptions? options = null)
     {
         run.Watch();
         for (int i = 0; i < nodes + others; i++)
         {
             int capacity = i < nodes ? 1 : 0;
             run.World.AddNode(
-                EngineOptions.Small, name => new ClusterMembership { AgentId = name, Capacity = capacity, AppendsByReference = byReference }).Start();
+                options ?? EngineOptions.Small,
+                name => new ClusterMembership { AgentId = name, Capacity = capacity, AppendsByReference = byReference }).Start();
         }
         run.Supervise();
         await run.UntilAsync(() => run.World.Nodes.All(n => n.Broker is not null), "the first start");

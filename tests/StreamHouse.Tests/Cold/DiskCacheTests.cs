@@ -30,6 +30,20 @@ public sealed class DiskCacheTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_blocks_of_deleted_objects_leave_the_disk()
+    {
+        (string kept, string deleted) = (_rig.AddSegment(blocks: 1), _rig.AddSegment(blocks: 1));
+        await _rig.HitsAsync(kept, 0);
+        await _rig.HitsAsync(deleted, 0);
+        SegmentKeys.TryParseObjectId(kept, out Guid known).ShouldBeTrue();
+
+        await _rig.Cache.DropDeletedAsync((_, _) => Task.FromResult<IReadOnlySet<Guid>>(new HashSet<Guid> { known }), Ct);
+        await _rig.Cache.FlushAsync();
+
+        _rig.Files.ShouldHaveSingleItem().ShouldContain($"{known:N}");
+    }
+
+    [Fact]
     public async Task The_file_of_a_block_has_the_documented_name_and_bytes()
     {
         string key = SegmentKeys.Shared(Guid.Empty, new Guid("3fa85f64-5717-4562-b3fc-2c963f66afa6"));

@@ -14,6 +14,9 @@ internal sealed class MemoryObjectStore : IObjectStore
 
     public bool IsLocal { get; set; }
 
+    /// <summary>The store refuses objects beyond this size of all together.</summary>
+    public long? BytesMax { get; set; }
+
     /// <summary>Number of reads.</summary>
     public int Reads => Volatile.Read(ref _reads);
 
@@ -43,6 +46,10 @@ internal sealed class MemoryObjectStore : IObjectStore
         if (ct.IsCancellationRequested)
         {
             return Task.FromCanceled(ct);
+        }
+        if (BytesMax is { } limit && _objects.Values.Sum(bytes => (long)bytes.Length) + content.Sum(piece => piece.Length) > limit)
+        {
+            return Task.FromException(new ObjectStoreFullException("The store in memory is full."));
         }
         _modified.TryAdd(key, Clock?.GetUtcNow() ?? DateTimeOffset.UnixEpoch);
         return _objects.TryAdd(key, Join(content)) ? Task.CompletedTask : Task.FromException(new ObjectExistsException(key));

@@ -28,7 +28,7 @@ internal sealed partial class CheckpointKeeper(CheckpointServices services, Func
     /// <summary>Raised when an attempt has ended in this process.</summary>
     public event Action? Attempted;
 
-    private bool IsStoreFull => services.Storage.Objects.AnyFault?.Error is ObjectStoreFullException;
+    private bool IsStoreFull => services.Storage.IsFull(services.Ports.Objects);
 
     /// <param name="maintains">Returns whether this process is the maintainer.</param>
     public void Start(BackgroundLoops loops, Func<CancellationToken, Task<bool>> maintains) =>

@@ -126,12 +126,15 @@ internal sealed class PartitionReplay(MetadataRepair repair, FoundSlices found)
         }
         bool isLater = slice.EndOffset > _log.EndOffset;
         transactions = isLater ? transactions : null;
+
+        // A moved slice lacks the batches below its log start.
+        bool followsLogStart = _followsLogStart || (SegmentKeys.IsMoved(candidate.Stored.Key) && slice.BaseOffset < slice.LogStartOffset);
         Adoption adoption = new(
             new PendingObject(candidate.ObjectId, candidate.Stored.Key, candidate.Stored.Bytes),
             slice.ToCommit() with { Transactions = transactions }, candidate.IsMerged ? MergeLevel.Last : MergeLevel.Uploaded,
             candidate.Stored.LastModified)
         {
-            LogStartOffset = Math.Max(logStart, _followsLogStart ? slice.LogStartOffset : 0),
+            LogStartOffset = Math.Max(logStart, followsLogStart ? slice.LogStartOffset : 0),
         };
         if (!await _metadata.AdoptAsync(repair.Milestone, adoption, ct))
         {

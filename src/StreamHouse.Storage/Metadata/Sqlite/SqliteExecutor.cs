@@ -103,6 +103,8 @@ internal sealed class SqliteExecutor : ISqlExecutor
 
     public void FillReserve() => _reserve.Refill();
 
+    public bool TryLendReserve() => _reserve.TryShrink(DiskReserve.BytesMax / 2);
+
     public bool TryRegainReserve() => _reserve.TryRegain();
 
     public Task<T> ReadAsync<T>(Func<SqlSession, T> work, CancellationToken ct) => EnqueueAsync(_reads.Writer, work, ct);

@@ -182,6 +182,22 @@ internal sealed partial class SimMetadataStore(SimDatabase database, SimProcess 
         TopicPartition partition, long fromOffset, long largeBytes, int limit, CancellationToken ct) =>
         CallAsync(nameof(ListSmallSlicesAsync), s => s.ListSmallSlicesAsync(partition, fromOffset, largeBytes, limit, ct), ct);
 
+    public Task<IReadOnlyList<ObjectUse>> ListObjectUsesAsync(Guid after, int limit, CancellationToken ct) =>
+        CallAsync(nameof(ListObjectUsesAsync), s => s.ListObjectUsesAsync(after, limit, ct), ct);
+
+    public Task<IReadOnlyList<LiveSlice>> ListLiveSlicesAsync(Guid objectId, CancellationToken ct) =>
+        CallAsync(nameof(ListLiveSlicesAsync), s => s.ListLiveSlicesAsync(objectId, ct), ct);
+
+    public Task<long> MeasureDeadBytesAsync(CancellationToken ct) => CallAsync(nameof(MeasureDeadBytesAsync), s => s.MeasureDeadBytesAsync(ct), ct);
+
+    public Task<int> ForgetDeletedTopicsAsync(TimeSpan age, CancellationToken ct) =>
+        CallAsync(nameof(ForgetDeletedTopicsAsync), s => s.ForgetDeletedTopicsAsync(age, ct), ct);
+
+    public Task<long> MeasureHeldBytesAsync(CancellationToken ct) => CallAsync(nameof(MeasureHeldBytesAsync), s => s.MeasureHeldBytesAsync(ct), ct);
+
+    public Task<bool> CommitMoveAsync(MoveCommit move, CancellationToken ct) =>
+        CallAsync(nameof(CommitMoveAsync), s => s.CommitMoveAsync(move, ct), ct, move);
+
     public Task<bool> CommitMergeAsync(MergeCommit merge, CancellationToken ct) =>
         CallAsync(nameof(CommitMergeAsync), s => s.CommitMergeAsync(merge, ct), ct, merge);
 
