@@ -14,6 +14,9 @@ namespace StreamHouse.FrontEnds.Http.Consume;
 /// </summary>
 internal static class RecordJson
 {
+    // The length of \u0000.
+    private const int EscapeBytes = 6;
+
     // To escape a text at once, the writer would rent six times its size.
     private const int PieceBytes = 64 << 10;
 
@@ -74,6 +77,11 @@ internal static class RecordJson
 
     private static void WriteLongText(Utf8JsonWriter json, ReadOnlySpan<byte> name, ReadOnlySpan<byte> text, long end)
     {
+        if ((long)text.Length * EscapeBytes > RecordBytesMax)
+        {
+            // Such a text may be refused, so find that out before it takes memory.
+            ThrowIfPast(json, end - text.Length - ((EscapeBytes - 1) * CountLongEscapes(text)));
+        }
         json.WritePropertyName(name);
         for (; text.Length > PieceBytes; text = text[PieceBytes..])
         {
@@ -81,6 +89,16 @@ internal static class RecordJson
             ThrowIfPast(json, end);
         }
         json.WriteStringValueSegment(text, isFinalSegment: true);
+    }
+
+    private static long CountLongEscapes(ReadOnlySpan<byte> text)
+    {
+        long count = 0;
+        foreach (byte one in text)
+        {
+            count += one is < 0x20 and not (8 or 9 or 10 or 12 or 13) ? 1 : 0;
+        }
+        return count;
     }
 
     private static void ThrowIfPast(Utf8JsonWriter json, long end)

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using StreamHouse.Contracts;
 using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Queues.Leading;
@@ -35,8 +36,20 @@ internal sealed class DecodedBatches(int decompressedBytesMax)
     }
 
     /// <summary>Returns null for a batch that cannot be decoded.</summary>
-    public DecodedBatch? Decode(QueuePartition queue, ReadOnlySpan<byte> bytes) =>
-        Decode(queue, bytes, ServerReaders.LimitOfLogs(decompressedBytesMax));
+    /// <exception cref="BrokerException">The batch is too large for the memory that is free now.</exception>
+    public DecodedBatch? Decode(QueuePartition queue, ReadOnlySpan<byte> bytes)
+    {
+        try
+        {
+            return Decode(queue, bytes, ServerReaders.LimitOfLogs(decompressedBytesMax));
+        }
+        catch (OutOfMemoryException e)
+        {
+            // A batch from a server with more memory needs two large arrays here. Nothing has changed yet.
+            throw new BrokerException(
+                BrokerErrorCode.Overloaded, "The memory for a large batch is in use (Broker:DecompressedBatchBytesMax). Try again shortly.", e);
+        }
+    }
 
     /// <summary>Also returns null for a batch that only a server with more memory accepts. For callers that can do without its records.</summary>
     public DecodedBatch? DecodeIfSmall(QueuePartition queue, ReadOnlySpan<byte> bytes) => Decode(queue, bytes, decompressedBytesMax);
