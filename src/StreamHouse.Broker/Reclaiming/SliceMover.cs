@@ -64,9 +64,9 @@ internal sealed class SliceMover(MergeOptions options, MergeServices services, O
     /// <exception cref="IOException">A store failed.</exception>
     public async Task FinishAsync(CancellationToken ct)
     {
-        List<MovePlan> plans = MovePlan.Divide(_waiting, options);
+        List<MovedObjectPlan> plans = MovedObjectPlan.Divide(_waiting, options);
         (_waiting, _waitingBytes) = ([], 0);
-        foreach (MovePlan plan in plans)
+        foreach (MovedObjectPlan plan in plans)
         {
             long began = _ports.Clock.GetTimestamp();
             if (await StoreAsync(plan, ct) is { } move)
@@ -98,7 +98,7 @@ internal sealed class SliceMover(MergeOptions options, MergeServices services, O
         return false;
     }
 
-    private async Task<MoveCommit?> StoreAsync(MovePlan plan, CancellationToken ct)
+    private async Task<MoveCommit?> StoreAsync(MovedObjectPlan plan, CancellationToken ct)
     {
         SharedBuffer buffer = services.Buffers.Rent((int)plan.Bytes);
         try

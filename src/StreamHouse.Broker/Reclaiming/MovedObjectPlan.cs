@@ -5,7 +5,7 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Reclaiming;
 
 /// <summary>The slices that move into one new object.</summary>
-internal sealed class MovePlan
+internal sealed class MovedObjectPlan
 {
     // This limit keeps the transaction short.
     private const int SlicesMax = 1000;
@@ -22,19 +22,19 @@ internal sealed class MovePlan
     /// Divides slices among objects. A large topic gets objects of its own, so that its bytes need not move again. Agent groups share no object,
     /// because a group may download all objects that have its slices.
     /// </summary>
-    public static List<MovePlan> Divide(IEnumerable<LiveSlice> slices, MergeOptions options)
+    public static List<MovedObjectPlan> Divide(IEnumerable<LiveSlice> slices, MergeOptions options)
     {
         Dictionary<TopicId, long> bytes = slices.AggregateBy(s => s.Row.Partition.Topic, 0L, (sum, s) => sum + SliceTrim.BytesToRead(s)).ToDictionary();
-        List<MovePlan> all = [];
+        List<MovedObjectPlan> all = [];
         foreach (IEnumerable<LiveSlice> related in slices.GroupBy(
             s => (s.AgentGroup, bytes[s.Row.Partition.Topic] >= options.LargeSliceBytes / 4 ? s.Row.Partition.Topic : default)))
         {
-            List<MovePlan> plans = [];
+            List<MovedObjectPlan> plans = [];
             foreach (LiveSlice slice in related)
             {
                 if (!plans.Exists(plan => plan.TryAdd(slice, options.ObjectBytesMax)))
                 {
-                    plans.Add(new MovePlan());
+                    plans.Add(new MovedObjectPlan());
                     plans[^1].TryAdd(slice, long.MaxValue);
                 }
             }
