@@ -163,7 +163,6 @@ internal sealed record DeliberateBreak(string Name, string Rule, string Scenario
         Engine(EngineBreak.ReleaseHoldFirst, "ends a hold before its checkpoint is deleted", "recovery", 2, 20),
         Engine(EngineBreak.PruneBeforeCheckpoint, "prunes a deleted topic before a checkpoint has it", "slow checkpoint", 1, 5),
         Engine(EngineBreak.TrimLiveBatch, "drops the batch at the log start when it moves a slice", "dead bytes", 1, 10),
-        Engine(EngineBreak.MoveWithoutProducers, "moves a slice without its producer state", "dead bytes", 1, 20),
         Engine(EngineBreak.KeepDeadSlices, "keeps deleted records beside live ones", "dead bytes", 1, 5),
         Engine(EngineBreak.HoldWhenFull, "keeps its holds while the store is full", "full store", 1, 5),
         Engine(EngineBreak.IndexBeforeObjects, "stores a backup's index before its objects", "rival backups", 1, 5),

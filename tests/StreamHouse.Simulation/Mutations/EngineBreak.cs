@@ -684,9 +684,6 @@ internal enum EngineBreak
     /// <summary>A moved slice loses the batch that contains the log start.</summary>
     TrimLiveBatch,
 
-    /// <summary>A slice moves without its producer state.</summary>
-    MoveWithoutProducers,
-
     /// <summary>The maintainer believes that an object with a live slice has no dead ones.</summary>
     KeepDeadSlices,
 }

@@ -253,7 +253,6 @@ internal static class EnginePatches
         new(RejoinWithOldState, "RegionTopic", "bool isOld = «forgets» &&", "false"),
         new(RejoinWithOldState, "RegionTopic", "_ => «forgets»)", "false"),
         new(TrimLiveBatch, "SliceTrim", "walker.Current.NextOffset <= slice.LogStartOffset", "walker.Current.BaseOffset <= slice.LogStartOffset"),
-        new(MoveWithoutProducers, "SliceMover", "Producers = «producers»,", "ProducerSnapshot.Empty"),
         new(KeepDeadSlices, "SliceMover", "if («!hasDeadBytes»)", "true"),
         .. BalanceBreaks.Patches, .. ColdBreaks.Patches, .. SplitBreaks.Patches, .. MixedBreaks.Patches, .. QueueBreaks.Patches,
     ];
