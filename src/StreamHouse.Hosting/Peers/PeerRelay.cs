@@ -1,8 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
 using Grpc.Core;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Http;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 
