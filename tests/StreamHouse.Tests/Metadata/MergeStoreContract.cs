@@ -3,7 +3,7 @@ using StreamHouse.Contracts.Partitions;
 
 namespace StreamHouse.Tests.Metadata;
 
-/// <summary>Merged slices, objects without slices, and the maintenance lease.</summary>
+/// <summary>Merged and moved slices, objects without slices, and the maintenance lease.</summary>
 public abstract class MergeStoreContract : MetadataStoreContract
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
@@ -118,6 +118,66 @@ public abstract class MergeStoreContract : MetadataStoreContract
     }
 
     [Fact]
+    public async Task A_move_frees_an_object_of_a_trimmed_slice()
+    {
+        Lease lease = await LedPartitionAsync();
+        Guid[] objects = await CommitRunAsync(lease, 0, 10, 20, 30);
+        await Store.AdvanceLogStartAsync(lease.Partition, Id(1), lease.Epoch, 15, Ct);
+        IReadOnlyList<ObjectUse> uses = await Store.ListObjectUsesAsync(Guid.Empty, 9, Ct);
+        objects.Select(id => uses.Single(use => use.ObjectId == id)).Select(use => (use.Slices, use.TrimmedOffsets))
+            .ShouldBe([(0, 0), (1, 5), (1, 0)]);
+        (await Store.ListObjectUsesAsync(uses[0].ObjectId, 1, Ct)).ShouldHaveSingleItem().ObjectId.ShouldBe(uses[1].ObjectId);
+        (await Store.MeasureDeadBytesAsync(Ct)).ShouldBe(uses.Sum(use => use.DeadBytes));
+        LiveSlice live = (await Store.ListLiveSlicesAsync(objects[1], Ct)).ShouldHaveSingleItem();
+        live.LogStartOffset.ShouldBe(15);
+        MoveCommit move = MoveOf(live.Row);
+        Clock.Advance(Minute);
+
+        (await Store.CommitMoveAsync(move, Ct)).ShouldBeTrue();
+
+        SegmentRow moved = (await Store.ListSegmentsAsync(lease.Partition, 15, 1, Ct))[0];
+        (moved.ObjectId, moved.CommittedAt).ShouldBe((move.ObjectId, live.Row.CommittedAt));
+        (await Store.MeasureHeldBytesAsync(Ct)).ShouldBe(live.Row.ObjectBytes);
+
+        // This is what follows a lost reply.
+        (await Store.CommitMoveAsync(move, Ct)).ShouldBeFalse();
+        (await Store.TombstoneAsync(move.ObjectId, move.Key, move.Bytes, Ct)).ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task Of_a_move_and_a_merge_at_once_only_one_is_committed()
+    {
+        foreach (Lease lease in await LedPartitionsAsync(20))
+        {
+            await CommitRunAsync(lease, 0, 10, 20, 30);
+            MergeCommit merge = await PlanAsync(lease);
+            MoveCommit move = MoveOf(merge.Slices[0].Replaced[1]);
+
+            bool[] won = await Task.WhenAll(Task.Run(() => Store.CommitMoveAsync(move, Ct)), Task.Run(() => Store.CommitMergeAsync(merge, Ct)));
+
+            won[0].ShouldNotBe(won[1]);
+            Guid[] used = [.. (await Store.ListSegmentsAsync(lease.Partition, 0, 9, Ct)).Select(row => row.ObjectId)];
+            used.ShouldContain(won[0] ? move.ObjectId : merge.ObjectId);
+            (await Store.ListPendingDeletesAsync(-Minute, 99, Ct)).ShouldAllBe(pending => !used.Contains(pending.ObjectId));
+        }
+    }
+
+    [Fact]
+    public async Task Only_a_pruned_topic_is_forgotten()
+    {
+        Lease lease = await LedPartitionAsync();
+        await CommitRunAsync(lease, 0, 10);
+        await Store.DeleteTopicAsync(lease.Partition.Topic, Ct);
+        await CreateTopicAsync("later");
+        (await Store.ForgetDeletedTopicsAsync(-Minute, Ct)).ShouldBe(0);
+
+        await Store.PruneAsync(9, Ct);
+
+        (await Store.ForgetDeletedTopicsAsync(Minute, Ct)).ShouldBe(0);
+        (await Store.ForgetDeletedTopicsAsync(-Minute, Ct)).ShouldBe(1);
+    }
+
+    [Fact]
     public async Task A_live_object_without_slices_counts_as_an_orphan()
     {
         Guid[] objects = await CommitRunAsync(await LedPartitionAsync(), 0, 10, 20);
@@ -145,6 +205,9 @@ public abstract class MergeStoreContract : MetadataStoreContract
         await Store.CloseSessionAsync(Id(2), Ct);
         (await Store.HoldMaintenanceAsync(Id(1), Minute, Ct)).ShouldBeTrue();
     }
+
+    private static MoveCommit MoveOf(SegmentRow row) =>
+        new(Guid.NewGuid(), "moved", 4096, [new MovedSlice(Slice(row.Partition, row.Epoch, row.BaseOffset, row.EndOffset), row.ObjectId)]);
 
     private Task<IReadOnlyList<SmallSlice>> ListAsync(Lease lease) => Store.ListSmallSlicesAsync(lease.Partition, 0, 1 << 20, 100, Ct);
 
