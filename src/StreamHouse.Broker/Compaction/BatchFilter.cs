@@ -15,7 +15,7 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
 
     private readonly KeyMap _keys = new(services.Merging.Buffers, services.Options.KeyMapBytesMax, state.CleanableEnd - state.CompactedOffset);
     private readonly RecordBatchReader _reader = ServerReaders.OfLogs(services.DecompressedBytesMax);
-    private readonly RecordBatchRewriter _rewriter = new(services.DecompressedBytesMax);
+    private readonly RecordBatchRewriter _rewriter = new(ServerReaders.LimitOfLogs(services.DecompressedBytesMax));
     private bool[] _keep = [];
 
     /// <summary>The end of the records that the pass compacts. It moves back if the key map gets full.</summary>
