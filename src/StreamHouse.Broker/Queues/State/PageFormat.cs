@@ -116,7 +116,9 @@ internal static class PageFormat
             long number = Next(0, long.MaxValue);
             range = range with
             {
-                IsRedriven = (flags & Redriven) != 0, EndsWithLeader = (flags & EndsWithLeader) != 0, HasLetter = (flags & HasLetter) != 0,
+                IsRedriven = (flags & Redriven) != 0,
+                EndsWithLeader = (flags & EndsWithLeader) != 0,
+                HasLetter = (flags & HasLetter) != 0,
             };
             if (range.State != RangeState.Held)
             {
