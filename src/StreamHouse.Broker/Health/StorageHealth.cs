@@ -13,6 +13,9 @@ internal sealed class StorageHealth(TimeProvider clock, ILogger logger)
     /// <summary>The object store, which receives the uploads.</summary>
     public StoreHealth Objects { get; } = new("The object store", "uploads", clock, logger);
 
+    /// <summary>Whether the object store is about to be full.</summary>
+    public RoomForecast Room { get; } = new(clock);
+
     /// <summary>The error that now keeps records from being stored in objects. Null if there is none.</summary>
     public UploadFault? Fault => Metadata.Fault ?? Objects.Fault;
 

@@ -106,7 +106,7 @@ internal sealed class LifecycleWorkers : IAsyncDisposable
     /// <summary>Returns whether this process is the maintainer.</summary>
     public Task<bool> TryHoldAsync(CancellationToken ct) => _lease?.TryHoldAsync(ct) ?? Task.FromResult(true);
 
-    /// <summary>Prunes, and deletes released objects early, because the store is full. Only the maintainer calls it.</summary>
+    /// <summary>Prunes, and deletes released objects early, because the store is full or about to be. Only the maintainer calls it.</summary>
     public async Task RelieveAsync(CancellationToken ct)
     {
         await _prune(ct);

@@ -84,7 +84,7 @@ public sealed class ObjectCollector
     /// <summary>See <see cref="IReclaimStore.ForgetDeletedTopicsAsync"/>.</summary>
     internal Func<TimeSpan, CancellationToken, Task>? ForgetTopics { get; init; }
 
-    /// <summary>Returns true while the store is full.</summary>
+    /// <summary>Returns true while the store is full or about to be.</summary>
     internal Func<bool> IsUrgent { get; init; } = static () => false;
 
     // An operator who has raised the delay relies on it, for example to restore an older database.
@@ -170,7 +170,7 @@ public sealed class ObjectCollector
         {
             await ForgetTopics(
                 found.Candidates.Select(o => now - o.Stored.LastModified + TimeSpan.FromDays(1))
-                    .Append(_options.TombstoneRetention).Append(2 * _options.OrphanAge).Max(),
+                    .Append(_options.OrphanRetention).Append(_options.TombstoneRetention).Append(2 * _options.OrphanAge).Max(),
                 ct);
         }
         catch (BrokerException e) when (e.Code is BrokerErrorCode.InvalidRequest or BrokerErrorCode.NoSpace)

@@ -10,8 +10,8 @@ using StreamHouse.Contracts.Diagnostics;
 namespace StreamHouse.Broker.Reclaiming;
 
 /// <summary>
-/// The loop that decides when to reclaim. While the store is full, it also prunes and collects every few seconds. It runs in each server, but only the
-/// maintainer works on objects. Two at once do no harm.
+/// The loop that decides when to reclaim. While the store is full or about to be, it also prunes and collects every few seconds. It runs in each
+/// server, but only the maintainer works on objects. Two at once do no harm.
 /// </summary>
 internal sealed class SpaceKeeper : IAsyncDisposable
 {
@@ -40,6 +40,7 @@ internal sealed class SpaceKeeper : IAsyncDisposable
     private (long From, TimeSpan Time) _logRest;
     private Guid? _sweep;
     private long? _fullAt;
+    private long? _shortAt;
     private bool _hasWarned;
 
     public SpaceKeeper(
@@ -76,6 +77,8 @@ internal sealed class SpaceKeeper : IAsyncDisposable
 
     private bool IsOver((long From, TimeSpan Time) rest) => _ports.Clock.GetElapsedTime(rest.From) >= rest.Time;
 
+    private bool Lasts(long? seenAt) => seenAt is { } at && !IsOver((at, FullAfterwards));
+
     // Most ticks compare only numbers in memory.
     private async Task TickAsync(CancellationToken ct)
     {
@@ -85,25 +88,33 @@ internal sealed class SpaceKeeper : IAsyncDisposable
             _nodeLog.BeginErasure();
         }
         _nodeLog.ContinueErasure();
+        _storage.Room.Note(_ports.Objects.RoomBytes);
         _fullAt = _storage.IsFull(_ports.Objects) ? Now : _fullAt;
-        bool isFull = _fullAt is { } at && !IsOver((at, FullAfterwards));
-        if (!isFull && !(_options.Merging.Enabled && IsOver(_rest)))
+        _shortAt = _storage.Room.IsShort ? Now : _shortAt;
+        (bool isFull, bool isShort) = (Lasts(_fullAt), Lasts(_shortAt));
+        bool isDue = isFull || (_options.Merging.Enabled && IsOver(_rest));
+        if (!isDue && !isShort)
         {
             return;
         }
 
         // A pass that fails is repeated after this time.
-        _rest = (Now, _options.Merging.Interval);
+        _rest = isDue ? (Now, _options.Merging.Interval) : _rest;
         _hasWarned &= isFull;
         try
         {
             if (!await _lifecycle.TryHoldAsync(ct))
             {
                 _shown = null;
+                return;
             }
-            else
+            if (isFull || isShort)
             {
-                await (isFull ? RelieveAsync(ct) : ReclaimAsync(ct));
+                await _lifecycle.RelieveAsync(ct);
+            }
+            if (isDue)
+            {
+                await (isFull ? MoveUrgentlyAsync(ct) : ReclaimAsync(ct));
             }
         }
         catch (Exception e) when (e is BrokerException { Code: BrokerErrorCode.InvalidRequest } || (isFull && e is IOException or BrokerException))
@@ -139,9 +150,8 @@ internal sealed class SpaceKeeper : IAsyncDisposable
         }
     }
 
-    private async Task RelieveAsync(CancellationToken ct)
+    private async Task MoveUrgentlyAsync(CancellationToken ct)
     {
-        await _lifecycle.RelieveAsync(ct);
         if (!MayMove)
         {
             return;

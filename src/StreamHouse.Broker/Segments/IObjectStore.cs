@@ -16,6 +16,9 @@ public interface IObjectStore
     /// <summary>Whether the store knows that it has no room, also without a failed write of this process. It costs no I/O.</summary>
     bool IsFull => false;
 
+    /// <summary>The bytes that the store can still take. Null if it does not know, like a bucket. It sends no request.</summary>
+    long? RoomBytes => null;
+
     /// <summary>How many requests the store needs to write an object of a size.</summary>
     int RequestsToPut(long bytes) => 1;
 

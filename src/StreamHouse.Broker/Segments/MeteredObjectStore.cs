@@ -19,6 +19,9 @@ public sealed class MeteredObjectStore(IObjectStore inner, BrokerMetrics metrics
     public bool IsFull => inner.IsFull;
 
     /// <inheritdoc/>
+    public long? RoomBytes => inner.RoomBytes;
+
+    /// <inheritdoc/>
     public TimeSpan ColdChargeMin => inner.ColdChargeMin;
 
     /// <inheritdoc/>

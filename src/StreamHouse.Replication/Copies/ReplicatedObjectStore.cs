@@ -22,6 +22,12 @@ internal sealed class ReplicatedObjectStore(CopyWriter writer, CopyReader reader
     public bool IsFull => book.Roster is { } roster && book.News.Nodes.Count(n => n is { IsFull: true, IsLive: true }) is > 0 and var full
         && roster.Nodes.Count(n => n.State == NodeState.Member) - full < roster.Shape.CopiesMin;
 
+    /// <summary>The room of the fullest node that a write needs, as of a few seconds ago.</summary>
+    public long? RoomBytes => book.Roster is { } roster
+        ? book.News.Nodes.Where(n => n.IsLive).Select(n => n.FreeBytes - book.Options.ReservedBytes).OrderDescending()
+            .ElementAtOrDefault(roster.Shape.CopiesMin - 1)
+        : null;
+
     public Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct)
     {
         ObjectKey.ThrowIfInvalid(key);

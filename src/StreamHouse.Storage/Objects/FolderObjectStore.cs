@@ -55,6 +55,23 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
     /// <inheritdoc/>
     public bool IsLocal => true;
 
+    /// <inheritdoc/>
+    public long? RoomBytes
+    {
+        get
+        {
+            try
+            {
+                return new DriveInfo(_root).AvailableFreeSpace;
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
+            {
+                // The next write reports a lost folder. Windows has no drive for a network path.
+                return null;
+            }
+        }
+    }
+
     /// <summary>Give this to a node log on the same disk.</summary>
     public DiskTurns Turns { get; } = new(TimeProvider.System);
 

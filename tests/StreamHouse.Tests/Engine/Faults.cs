@@ -158,6 +158,8 @@ internal sealed class FaultyObjectStore(MemoryObjectStore inner) : IObjectStore
 
     public bool IsLocal => inner.IsLocal;
 
+    public long? RoomBytes => inner.RoomBytes;
+
     public void Close() => _gate.Close();
 
     public void Open() => _gate.Open();

@@ -39,6 +39,23 @@ public class ObjectCollectorTests
     }
 
     [Fact]
+    public async Task The_row_of_a_deleted_object_goes_within_hours()
+    {
+        await using LifecycleRig rig = await LifecycleRig.StartAsync();
+        ObjectCollector collector = rig.NewCollector(rig.Clock);
+        Guid id = new("00000000-0000-4000-8000-0000000000bb");
+        await rig.Metadata.TombstoneAsync(id, SegmentKeys.Mixed(SegmentWorld.Cluster, rig.Clock.GetUtcNow(), id), 1, LifecycleRig.Ct);
+        rig.Clock.Advance(rig.Options.DeleteDelay + TimeSpan.FromSeconds(1));
+        await collector.RunOnceAsync(LifecycleRig.Ct);
+        collector.DeletedObjects.ShouldBe(1);
+
+        rig.Clock.Advance(TimeSpan.FromHours(2));
+        await collector.RunOnceAsync(LifecycleRig.Ct);
+
+        (await rig.Metadata.ForgetTombstonesAsync(-TimeSpan.FromDays(1), LifecycleRig.Ct)).ShouldBe(0);
+    }
+
+    [Fact]
     public async Task Orphan_gets_a_tombstone_and_goes_only_after_the_delay()
     {
         await using LifecycleRig rig = await LifecycleRig.StartAsync();

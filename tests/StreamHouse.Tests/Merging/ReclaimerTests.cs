@@ -148,6 +148,28 @@ public sealed class ReclaimerTests
         (await rig.ReadAllAsync(quiet)).Count.ShouldBe(6);
     });
 
+    [Theory]
+    [InlineData(10_000_000, false)]
+    [InlineData(100_000_000, true)]
+    public void Deleted_objects_go_early_only_if_they_would_fill_the_store(long storeBytes, bool keepsAll) => OneThread.Simulate(async () =>
+    {
+        await using EngineRig rig = await EngineRig.StartAsync(ByHand);
+        (rig.Objects.Stored.BytesMax, rig.Objects.Stored.KnowsRoom) = (storeBytes, true);
+        const int Uploads = 100;
+
+        for (int i = 0; i < Uploads; i++)
+        {
+            TopicDescription topic = await rig.CreateTopicAsync($"topic-{i}");
+            await rig.AppendAsync(topic, Large);
+            await rig.TierAsync(topic);
+            await rig.Broker.TopicAdmin.DeleteAsync(topic.Id, Ct);
+            await OneThread.PassAsync(2000);
+        }
+
+        rig.Objects.Puts.ShouldBe(Uploads, "No upload was refused.");
+        (rig.Segments().Count() == Uploads).ShouldBe(keepsAll);
+    });
+
     [Fact]
     public async Task The_last_row_of_a_deleted_topic_goes_after_its_time()
     {

@@ -17,6 +17,11 @@ internal sealed class MemoryObjectStore : IObjectStore
     /// <summary>The store refuses objects beyond this size of all together.</summary>
     public long? BytesMax { get; set; }
 
+    /// <summary>Whether it knows its room, like a folder.</summary>
+    public bool KnowsRoom { get; set; }
+
+    public long? RoomBytes => KnowsRoom ? BytesMax - _objects.Values.Sum(bytes => (long)bytes.Length) : null;
+
     /// <summary>Number of reads.</summary>
     public int Reads => Volatile.Read(ref _reads);
 

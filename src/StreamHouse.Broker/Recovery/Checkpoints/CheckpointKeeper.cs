@@ -28,7 +28,7 @@ internal sealed partial class CheckpointKeeper(CheckpointServices services, Func
     /// <summary>Raised when an attempt has ended in this process.</summary>
     public event Action? Attempted;
 
-    private bool IsStoreFull => services.Storage.IsFull(services.Ports.Objects);
+    private bool IsStoreFull => services.Storage.IsFull(services.Ports.Objects) || services.Storage.Room.IsShort;
 
     /// <param name="maintains">Returns whether this process is the maintainer.</param>
     public void Start(BackgroundLoops loops, Func<CancellationToken, Task<bool>> maintains) =>
@@ -93,7 +93,7 @@ internal sealed partial class CheckpointKeeper(CheckpointServices services, Func
         }
         else if (IsStoreFull)
         {
-            state = await StopAsync(state, CheckpointMode.Dropped, "The object store is full.", ct);
+            state = await StopAsync(state, CheckpointMode.Dropped, "The object store is full, or about to be.", ct);
         }
         else if (state is { Mode: CheckpointMode.On, Attempts: >= AttemptsMin } && services.ReadForExpiry(state) - state.DueSince >= FailingMax)
         {
