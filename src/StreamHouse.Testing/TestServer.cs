@@ -36,7 +36,7 @@ public sealed class TestServer : IAsyncDisposable
     {
         _options = TestSettings.Of(options);
         _engineClock = engineClock ?? Clock;
-        Clock.BeforeAdvance = UploadTails;
+        Clock.BeforeAdvance = () => UploadTailsAsync().GetAwaiter().GetResult();
         _inbox = new RecordInbox(() => TestSettings.ClientOf(options, GrpcAddress));
         _data = new TestData(options.Storage == TestStorage.Memory, _engineClock);
         if (_data.Folder is { } folder)
@@ -152,7 +152,13 @@ public sealed class TestServer : IAsyncDisposable
 
     /// <summary>Stops the server cleanly, and keeps its data. Clients cannot connect until <see cref="RestartAsync"/>.</summary>
     /// <exception cref="StreamHouseServerException">The server had failed.</exception>
-    public Task StopAsync(CancellationToken cancellationToken = default) => TakeTurnAsync(StopServerAsync, cancellationToken);
+    public Task StopAsync(CancellationToken cancellationToken = default) => TakeTurnAsync(
+        async () =>
+        {
+            await UploadTailsAsync().ConfigureAwait(false);
+            await StopServerAsync().ConfigureAwait(false);
+        },
+        cancellationToken);
 
     /// <summary>Stops the server if it runs, and starts it again with its data and on the same ports.</summary>
     public Task RestartAsync(CancellationToken cancellationToken = default) => TakeTurnAsync(
@@ -188,11 +194,12 @@ public sealed class TestServer : IAsyncDisposable
     private static string PortOf(string address) => ReservedPorts.EndPointOf(address).Port.ToString(CultureInfo.InvariantCulture);
 
     // Retention counts from a record's upload. Without this, a jump of the clock would come first, and the records would stay young.
-    private void UploadTails()
+    private async Task UploadTailsAsync()
     {
         if (_broker is LocalBroker broker)
         {
-            Task.WaitAny([Task.Run(() => broker.FlushAllAsync(CancellationToken.None))], UploadWaitMax);
+            await Task.Run(() => broker.FlushAllAsync(CancellationToken.None))
+                .WaitAsync(UploadWaitMax).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
