@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
 # A real S3 server for tests: a Ceph RADOS Gateway with an in-memory store, on loopback.
 #   eng/s3-server.sh start DIR PORT   starts it and prints the environment variables for its clients. It has no buckets yet
+#   eng/s3-server.sh collect DIR      frees the memory of large objects that were deleted
 #   eng/s3-server.sh stop DIR         stops its processes and deletes DIR
 # Needs Debian's packages ceph-mon, ceph-osd, ceph-common and radosgw. Installs them if it runs as root.
 set -euo pipefail
 . "$(dirname "$0")/harness.sh"
 
-usage() { sed -n '2,5p' "$0" >&2; exit 2; }
+usage() { sed -n '2,6p' "$0" >&2; exit 2; }
 [ $# -ge 2 ] || usage
 command=$1
 dir=$2
@@ -151,6 +152,7 @@ case $command in
     port=$3
     start
     ;;
+  collect) radosgw-admin -c "$dir/ceph.conf" gc process --include-all ;;
   stop) stop ;;
   *) usage ;;
 esac

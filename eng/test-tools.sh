@@ -42,6 +42,7 @@ declare -A needed=(
   [/usr/bin/fish]=fish
   [/usr/bin/kcat]=kcat
   [/usr/bin/tshark]=tshark
+  [/usr/bin/gnuplot]=gnuplot-nox
   [/usr/lib/python3/dist-packages/confluent_kafka/__init__.py]=python3-confluent-kafka
   [/usr/lib/python3/dist-packages/kafka/__init__.py]=python3-kafka
   [/usr/lib/python3/dist-packages/lz4/__init__.py]=python3-lz4

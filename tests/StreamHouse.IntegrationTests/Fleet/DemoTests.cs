@@ -3,7 +3,7 @@ using StreamHouse.IntegrationTests.Guides;
 
 namespace StreamHouse.IntegrationTests.Fleet;
 
-/// <summary>The demos succeed. They end with checks of their own.</summary>
+/// <summary>The demos and the soak succeed. They end with checks of their own.</summary>
 [Collection(AuditSuite.Name)]
 public sealed class DemoTests(ITestOutputHelper output)
 {
@@ -24,5 +24,17 @@ public sealed class DemoTests(ITestOutputHelper output)
 
         demo.ExitCode.ShouldBe(0, demo.Output + demo.Error);
         output.WriteLine(demo.Output);
+    }
+
+    [Theory]
+    [Long("Each takes an hour.")]
+    [InlineData("cluster")]
+    [InlineData("fleet")]
+    public async Task Soak_succeeds(string kind)
+    {
+        ToolRun soak = await Tool.RunAsync(Path.Combine(GuidePages.Root, "soak.sh"), [kind], "", patience: TimeSpan.FromMinutes(70));
+
+        soak.ExitCode.ShouldBe(0, soak.Output + soak.Error);
+        output.WriteLine(soak.Output);
     }
 }

@@ -1,0 +1,75 @@
+"""Judges the figures of a soak. Each check gives a line, and says whether it has passed."""
+
+from collections.abc import Iterator
+from statistics import mean, median
+
+from history import STEP_SECONDS, History, Series, percentile
+
+Check = tuple[bool, str]
+
+CONTAINER_MIB = 512
+DISKS_AN_HOUR = 20
+
+# The seconds after a kill in which clients wait for that reason.
+KILL_SECONDS = 45
+
+# From the middle third to the last one, a median may rise by a tenth, and by this much more.
+NOISE = {"memory": 0, "descriptors": 5, "threads": 2, "files": 10, "disk": 0, "metadata": 0.25, "rows": 0, "cores": 0.05}
+
+
+def judge(history: History, disk_mib: int) -> list[Check]:
+    return [*levels(history), fits_container(history), *writes(history, disk_mib), space(history), *reclaiming(history)]
+
+
+def part(history: History, series: Series, start: float, end: float) -> list[float]:
+    """The values between two shares of the whole time."""
+    return [value for time, value in series if start <= time / history.seconds < end]
+
+
+def written_mib(history: History) -> float:
+    return sum(rate for _, rate in history.figures["writes"]["producers"]) * STEP_SECONDS
+
+
+def levels(history: History) -> Iterator[Check]:
+    for figure, noise in NOISE.items():
+        servers = history.figures[figure]
+        thirds = {name: [median(part(history, series, third / 3, (third + 1) / 3)) for third in range(3)] for name, series in servers.items()}
+        if thirds:
+            text = "; ".join(f"{name} " + ", ".join(f"{round(value, 2):.5g}" for value in values) for name, values in thirds.items())
+            yield all(last <= 1.1 * middle + noise for _, middle, last in thirds.values()), f"level of {figure}, by thirds: {text}"
+
+
+def fits_container(history: History) -> Check:
+    peak = max(value for series in history.figures["memory"].values() for _, value in series)
+    return peak <= CONTAINER_MIB, f"the most memory of a server was {peak:.0f} MiB (at most {CONTAINER_MIB})"
+
+
+def writes(history: History, disk_mib: int) -> Iterator[Check]:
+    disks, disks_min = written_mib(history) / disk_mib, DISKS_AN_HOUR * history.seconds / 3600
+    yield disks >= disks_min, f"the records had {disks:.1f} times the {disk_mib} MiB of a disk (at least {disks_min:.1f})"
+    rates = history.figures["writes"]["producers"]
+    ratio = sum(part(history, rates, 5 / 6, 1)) / sum(part(history, rates, 0, 1 / 6))
+    yield ratio >= 0.9, f"the last sixth wrote {ratio:.2f} times as fast as the first (at least 0.9)"
+
+
+def space(history: History) -> Check:
+    live, dead = (mean(value for series in history.figures[figure].values() for _, value in series) for figure in ("live", "dead"))
+    ratio = (live + dead) / live
+    return ratio <= 1.25, f"on average the objects in use had {ratio:.2f} times their live bytes (at most 1.25)"
+
+
+def reclaiming(history: History) -> Iterator[Check]:
+    moves = list(history.increases("moved"))
+    ratio = sum(mib for _, _, mib in moves) / written_mib(history)
+    yield ratio <= 0.2, f"reclaiming copied {ratio:.4f} bytes for each byte written (at most 0.2)"
+
+    # A move takes less than a second. One stall of the machine must not decide, so each second has a p99, and their medians count.
+    disturbed = {second for kill in history.kills for second in range(int(kill), int(kill) + KILL_SECONDS)}
+    moving = {second for start, end, _ in moves for second in range(int(start), int(end) + 1)}
+    calm = {second: 1000 * percentile(waits, 0.99) for second, waits in history.steps(history.waits, 1) if second not in disturbed}
+    if not moving & calm.keys():
+        yield False, "nothing was reclaimed while all servers ran"
+        return
+    slow = median(p99 for second, p99 in calm.items() if second in moving)
+    usual = median(p99 for second, p99 in calm.items() if second not in moving)
+    yield slow <= 1.25 * usual, f"the producers' p99 was {slow:.1f} ms around {len(moves)} moves, and otherwise {usual:.1f} ms (at most a quarter more)"
