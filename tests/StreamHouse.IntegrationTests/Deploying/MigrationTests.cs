@@ -72,6 +72,8 @@ public sealed class MigrationTests(S3Gateway gateway, OldServer old) : IClassFix
             await before.Queues.RejectAsync("orders", "jobs", [taken[0].Receipt], Ct);
             await Eventually.TrueAsync(async () => (await before.Queues.DescribeAsync("orders", "jobs", Ct)).Counts.Dead == 1);
         }
+        // The dead letter is in the node log.
+        await DeployFiles.RunAsync(ServerProcess.Executable, "--data-dir", rig.Data, "--drain");
 
         await rig.MigrateAsync();
 
