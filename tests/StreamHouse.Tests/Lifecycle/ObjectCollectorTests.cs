@@ -208,7 +208,7 @@ public class ObjectCollectorTests
         rig.Stored(orphan).ShouldBeFalse();
 
         ObjectCommit late = orphan.ToCommit(LifecycleRig.Me);
-        await rig.PassAfterAsync(TimeSpan.FromDays(30));
+        await rig.PassAfterAsync(Hour);
         await Should.ThrowAsync<ObjectTombstonedException>(() => rig.Metadata.CommitAsync(late, LifecycleRig.Ct));
         await rig.PassAfterAsync(Millisecond);
         (await rig.Metadata.CommitAsync(late, LifecycleRig.Ct)).ShouldBe([SliceOutcome.Fenced]);
