@@ -21,7 +21,7 @@ internal sealed class WatchedReads(IObjectStore inner, TimeProvider clock) : IOb
 
     public bool IsFull => inner.IsFull;
 
-    public long? RoomBytes => inner.RoomBytes;
+    public StoreRoom? Room => inner.Room;
 
     /// <summary>When the last read succeeded, and when the first one after it began. Both are timestamps of the clock.</summary>
     public (long AnsweredAt, long? UnansweredSince) Times

@@ -88,7 +88,7 @@ internal sealed class SpaceKeeper : IAsyncDisposable
             _nodeLog.BeginErasure();
         }
         _nodeLog.ContinueErasure();
-        _storage.Room.Note(_ports.Objects.RoomBytes);
+        _storage.Room.Note(_ports.Objects.Room);
         _fullAt = _storage.IsFull(_ports.Objects) ? Now : _fullAt;
         _shortAt = _storage.Room.IsShort ? Now : _shortAt;
         (bool isFull, bool isShort) = (Lasts(_fullAt), Lasts(_shortAt));

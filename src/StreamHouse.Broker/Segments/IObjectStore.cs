@@ -16,8 +16,8 @@ public interface IObjectStore
     /// <summary>Whether the store knows that it has no room, also without a failed write of this process. It costs no I/O.</summary>
     bool IsFull => false;
 
-    /// <summary>The bytes that the store can still take. Null if it does not know, like a bucket. It sends no request.</summary>
-    long? RoomBytes => null;
+    /// <summary>What the store can still take. Null if it does not know, like a bucket. It sends no request.</summary>
+    StoreRoom? Room => null;
 
     /// <summary>How many requests the store needs to write an object of a size.</summary>
     int RequestsToPut(long bytes) => 1;
@@ -97,6 +97,11 @@ public class ObjectStoreException(string message, Exception? inner = null) : IOE
     /// <summary>What the operator should do. The message ends with it. Empty if the message has no separate advice.</summary>
     public string Advice { get; init; } = "";
 }
+
+/// <summary>The free space of a store.</summary>
+/// <param name="Bytes">The bytes that it can still take.</param>
+/// <param name="Disks">The disks that take objects now. With another number, the bytes may be those of another disk.</param>
+public readonly record struct StoreRoom(long Bytes, int Disks = 1);
 
 /// <summary>A cause that prevents every request to an object store.</summary>
 public enum ObjectStoreObstacle

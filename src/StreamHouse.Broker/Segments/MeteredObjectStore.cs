@@ -19,7 +19,7 @@ public sealed class MeteredObjectStore(IObjectStore inner, BrokerMetrics metrics
     public bool IsFull => inner.IsFull;
 
     /// <inheritdoc/>
-    public long? RoomBytes => inner.RoomBytes;
+    public StoreRoom? Room => inner.Room;
 
     /// <inheritdoc/>
     public TimeSpan ColdChargeMin => inner.ColdChargeMin;

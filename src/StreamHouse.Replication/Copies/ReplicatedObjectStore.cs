@@ -23,10 +23,16 @@ internal sealed class ReplicatedObjectStore(CopyWriter writer, CopyReader reader
         && roster.Nodes.Count(n => n.State == NodeState.Member) - full < roster.Shape.CopiesMin;
 
     /// <summary>The room of the fullest node that a write needs, as of a few seconds ago.</summary>
-    public long? RoomBytes => book.Roster is { } roster
-        ? book.News.Nodes.Where(n => n.IsLive).Select(n => n.FreeBytes - book.Options.ReservedBytes).OrderDescending()
-            .ElementAtOrDefault(roster.Shape.CopiesMin - 1)
-        : null;
+    public StoreRoom? Room
+    {
+        get
+        {
+            long[] free = [.. book.News.Nodes.Where(n => n.IsLive).Select(n => n.FreeBytes).OfType<long>().OrderDescending()];
+            return book.Roster?.Shape.CopiesMin is { } copies && copies <= free.Length
+                ? new StoreRoom(free[copies - 1] - book.Options.ReservedBytes, free.Length)
+                : null;
+        }
+    }
 
     public Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct)
     {

@@ -56,13 +56,13 @@ public sealed class FolderObjectStore : IObjectStore, IDisposable
     public bool IsLocal => true;
 
     /// <inheritdoc/>
-    public long? RoomBytes
+    public StoreRoom? Room
     {
         get
         {
             try
             {
-                return new DriveInfo(_root).AvailableFreeSpace;
+                return new StoreRoom(new DriveInfo(_root).AvailableFreeSpace);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
             {

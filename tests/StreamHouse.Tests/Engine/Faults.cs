@@ -158,7 +158,7 @@ internal sealed class FaultyObjectStore(MemoryObjectStore inner) : IObjectStore
 
     public bool IsLocal => inner.IsLocal;
 
-    public long? RoomBytes => inner.RoomBytes;
+    public StoreRoom? Room => inner.Room;
 
     public void Close() => _gate.Close();
 

@@ -20,7 +20,7 @@ internal sealed class MemoryObjectStore : IObjectStore
     /// <summary>Whether it knows its room, like a folder.</summary>
     public bool KnowsRoom { get; set; }
 
-    public long? RoomBytes => KnowsRoom ? BytesMax - _objects.Values.Sum(bytes => (long)bytes.Length) : null;
+    public StoreRoom? Room => KnowsRoom && BytesMax is { } limit ? new(limit - _objects.Values.Sum(bytes => (long)bytes.Length)) : null;
 
     /// <summary>Number of reads.</summary>
     public int Reads => Volatile.Read(ref _reads);
