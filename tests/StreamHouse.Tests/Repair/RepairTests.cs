@@ -146,6 +146,26 @@ public sealed class RepairTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_log_whose_records_have_all_expired_since_the_copy_keeps_its_end_after_a_move()
+    {
+        TopicDescription topic = await CreateAsync("t");
+        await DumpAsync();
+        await _rig.WriteAsync(topic, "a=1");
+        await _rig.Broker.Partitions.DeleteRecordsAsync(new(topic.Id, 0), 1, Ct);
+        await _rig.WriteAsync(topic, "b=1");
+        await _rig.Broker.Partitions.DeleteRecordsAsync(new(topic.Id, 0), 2, Ct);
+        await _rig.Store.PruneAsync(100, Ct);
+        await _rig.ExecuteAsync("UPDATE objects SET changed_at = changed_at - 3 * 86400000 WHERE state = 'live'");
+        await _rig.Broker.Reclaimer!.SweepAsync(Guid.Empty, Ct);
+        await _rig.CollectAsync();
+        SegmentKeys.IsMoved(_rig.Segments().ShouldHaveSingleItem()).ShouldBeTrue();
+
+        await RestoreAsync();
+
+        (_rig.Status(topic).LogStartOffset, _rig.Status(topic).HighWatermark).ShouldBe((2, 2));
+    }
+
+    [Fact]
     public async Task A_partition_with_an_unknown_shared_object_gets_only_merged_slices()
     {
         TopicDescription topic = await CreateAsync("t");

@@ -51,6 +51,10 @@ internal sealed class PartitionReplay(MetadataRepair repair, FoundSlices found)
         return _adopted;
     }
 
+    // A log without records has only its newest slice, which a move has emptied.
+    private static bool BeginsLog(FoundSlice found, long logStart) => found.Slice.BaseOffset <= logStart
+        && (logStart < found.Slice.EndOffset || (logStart == found.Slice.EndOffset && SegmentKeys.IsMoved(found.Stored.Key)));
+
     private bool IsCurrent(FoundSlice slice) => slice.Slice.Epoch >= _log.Epoch;
 
     // The highest epoch wins. A leader begins at the committed end, so a slice of an earlier leader at the same offset was never committed.
@@ -78,7 +82,7 @@ internal sealed class PartitionReplay(MetadataRepair repair, FoundSlices found)
     {
         List<FoundSlice> beyond = later.FindAll(s => s.Slice.BaseOffset > _log.EndOffset && IsCurrent(s));
         long logStart = beyond.Count == 0 ? 0 : beyond.Max(s => s.Slice.LogStartOffset);
-        bool hasSkipped = await TryBestAsync(beyond.Where(s => s.Slice.BaseOffset <= logStart && logStart < s.Slice.EndOffset), ct, logStart);
+        bool hasSkipped = await TryBestAsync(beyond.Where(s => BeginsLog(s, logStart)), ct, logStart);
         _followsLogStart |= hasSkipped;
         return hasSkipped;
     }
