@@ -158,6 +158,12 @@ internal sealed class CompactionPass(PartitionWriter writer, TopicConfig config,
         {
             return await _ports.Metadata.CommitCompactionAsync(commit, ct);
         }
+        catch
+        {
+            // An orphan keeps deleted records for weeks. A tombstone fails if the commit came first.
+            Discard(commit.Stored);
+            throw;
+        }
         finally
         {
             // Evict even if the response was lost. New readers must not get the removed records from memory.

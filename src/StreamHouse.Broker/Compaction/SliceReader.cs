@@ -146,7 +146,7 @@ internal sealed class SliceReader(PartitionWriter writer, CompactionServices ser
         }
         catch (Exception e) when (e is SegmentFormatException or ObjectNotFoundException)
         {
-            services.Merging.Damaged.Report(row, e.Message);
+            await services.Merging.ReportDamageAsync(row, e, ct);
             throw Unreadable(row);
         }
     }

@@ -23,10 +23,9 @@ internal sealed class MergeWriter(MergeServices services)
         {
             return false;
         }
-        if (!await _ports.Metadata.CommitMergeAsync(merge, ct))
+        if (!await TryCommitAsync(merge, ct))
         {
             Log.Outdated(_logger, merge.Key);
-            services.Unused.Add(merge.ObjectId, merge.Key, merge.Bytes);
             return false;
         }
         int replaced = merge.Slices.Sum(s => s.Replaced.Count);
@@ -87,6 +86,23 @@ internal sealed class MergeWriter(MergeServices services)
         {
             services.Unused.Add(merged.Id, merged.Key, bytes: 0);
             throw new ObjectStoreException($"{_ports.Objects.Location} made no progress for {services.PutTimeout.TotalSeconds} s.", e);
+        }
+    }
+
+    private async Task<bool> TryCommitAsync(MergeCommit merge, CancellationToken ct)
+    {
+        bool isCommitted = false;
+        try
+        {
+            return isCommitted = await _ports.Metadata.CommitMergeAsync(merge, ct);
+        }
+        finally
+        {
+            // Also after a lost reply, because an orphan keeps deleted records for weeks. A tombstone fails if the commit came first.
+            if (!isCommitted)
+            {
+                services.Unused.Add(merge.ObjectId, merge.Key, merge.Bytes);
+            }
         }
     }
 

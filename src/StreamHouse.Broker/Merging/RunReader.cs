@@ -115,8 +115,8 @@ internal sealed class RunReader(MergeServices services)
         }
         catch (Exception e) when (e is SegmentFormatException or ObjectNotFoundException)
         {
-            services.Damaged.Report(current, e.Message);
-            Array.ForEach(parts, part => part.Run.NoteUnreadable(part.Row, isDamaged: true));
+            bool isDamaged = await services.ReportDamageAsync(current, e, ct);
+            Array.ForEach(parts, part => part.Run.NoteUnreadable(part.Row, isDamaged));
         }
         catch (ObjectStoreException e)
         {

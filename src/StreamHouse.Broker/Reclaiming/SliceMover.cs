@@ -36,7 +36,7 @@ internal sealed class SliceMover(MergeOptions options, MergeServices services, O
     {
         IReadOnlyList<LiveSlice> slices = await _ports.Metadata.ListLiveSlicesAsync(use.ObjectId, ct);
         bool hasDeadBytes = false;
-        if (slices.Count == 0 || !await TryReadAsync(slices, async source => hasDeadBytes = await HasDeadBytesAsync(source, slices, ct)))
+        if (slices.Count == 0 || !await TryReadAsync(slices, async source => hasDeadBytes = await HasDeadBytesAsync(source, slices, ct), ct))
         {
             return;
         }
@@ -107,7 +107,7 @@ internal sealed class SliceMover(MergeOptions options, MergeServices services, O
             int at = 0;
             foreach (LiveSlice[] slices in plan.Slices.GroupBy(slice => slice.Row.ObjectId, (_, some) => some.ToArray()))
             {
-                await TryReadAsync(slices, async source => copies.AddRange(await CopyAsync(source, slices, buffer, at, ct)));
+                await TryReadAsync(slices, async source => copies.AddRange(await CopyAsync(source, slices, buffer, at, ct)), ct);
                 at += (int)slices.Sum(SliceTrim.BytesToRead);
             }
             if (copies.Count == 0)
@@ -179,7 +179,7 @@ internal sealed class SliceMover(MergeOptions options, MergeServices services, O
         _ports.Metrics.SlicesMoved(move.Bytes);
     }
 
-    private async Task<bool> TryReadAsync(IReadOnlyList<LiveSlice> slices, Func<SourceObject, Task> read)
+    private async Task<bool> TryReadAsync(IReadOnlyList<LiveSlice> slices, Func<SourceObject, Task> read, CancellationToken ct)
     {
         SegmentRow first = slices[0].Row;
         try
@@ -193,7 +193,7 @@ internal sealed class SliceMover(MergeOptions options, MergeServices services, O
             // An operator gets rid of a damaged object by deleting its records. That must end the warnings.
             if (slices.FirstOrDefault(slice => !SliceTrim.IsExpired(slice)) is { } readable)
             {
-                services.Damaged.Report(readable.Row, e.Message);
+                await services.ReportDamageAsync(readable.Row, e, ct);
             }
         }
         catch (ObjectStoreException e) when (++_refused <= RefusedObjectsMax)

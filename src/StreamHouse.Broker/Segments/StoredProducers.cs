@@ -131,6 +131,8 @@ internal sealed class StoredProducers(IManifestStore manifest, SegmentReader seg
             $"The manifest has lost a slice with producer state of {newest.Partition}, which appends need. "
             + $"Restore the metadata, or delete the partition's records below offset {newest.EndOffset}.");
 
+    private static IOException Replaced(SegmentRow row) => new($"The slice at offset {row.BaseOffset} was replaced during the read.");
+
     private async Task<SegmentRow?> FindBeforeAsync(SegmentRow row, CancellationToken ct) =>
         row.BaseOffset > 0 && await manifest.ListSegmentsAsync(row.Partition, row.BaseOffset - 1, 1, ct) is [SegmentRow before, ..]
             && before.EndOffset == row.BaseOffset ? before : null;
@@ -152,6 +154,12 @@ internal sealed class StoredProducers(IManifestStore manifest, SegmentReader seg
             }
             catch (BrokerException e) when (e.Code == BrokerErrorCode.DataDamaged)
             {
+                if (await manifest.ReadAgainAsync(row, ct) is { } now && now.ObjectId != row.ObjectId)
+                {
+                    // A moved slice has the same state.
+                    (row, again) = (now.BaseOffset, now.EndOffset) == (row.BaseOffset, row.EndOffset) ? (now, true) : throw Replaced(row);
+                    continue;
+                }
                 damaged.Report(row, e.Message);
                 return row.EndOffset <= logStart ? null : throw new BrokerException(
                     e.Code,
@@ -164,7 +172,7 @@ internal sealed class StoredProducers(IManifestStore manifest, SegmentReader seg
 
     private async Task<ProducerSnapshot> ReadFromManifestAsync(SegmentRow row, CancellationToken ct) =>
         (await manifest.ReadSnapshotsAsync([row], ct))[0] is not { } bytes
-            ? throw new IOException($"The slice at offset {row.BaseOffset} was replaced during the read.")
+            ? throw Replaced(row)
             : ProducerSnapshot.TryDecode(bytes) ?? throw new BrokerException(
                 BrokerErrorCode.DataDamaged, $"The manifest row of the slice at offset {row.BaseOffset} has a malformed producer snapshot.");
 

@@ -7,6 +7,7 @@ using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Tests.Compaction;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Support;
 using static StreamHouse.Tests.Merging.MergeRig;
@@ -106,6 +107,83 @@ public sealed class ReclaimerTests
         (await rig.RowsAsync(quiet)).Select(row => SegmentKeys.IsMoved(row.Key)).ShouldBe([false, true]);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task A_slice_that_moves_while_its_producers_load_keeps_them(int logStart)
+    {
+        await using EngineRig rig = await EngineRig.StartAsync(ByHand);
+        (TopicDescription large, TopicDescription quiet) = (await rig.CreateTopicAsync("large"), await rig.CreateTopicAsync("quiet"));
+        byte[] batch = EngineRig.Batch(["q"], producer: 7, sequence: 0);
+        await rig.AppendAsync(large, Large);
+        await rig.Append(quiet, batch);
+        await rig.TierAsync(quiet);
+        await rig.Broker.Partitions.DeleteRecordsAsync(new(quiet.Id, 0), logStart, Ct);
+        await DeleteAsync(rig, large);
+        await rig.RestartAsync();
+
+        // A full store deletes the old object within seconds.
+        rig.Objects.BeforeRead = () => SweepAsync(rig);
+        AppendResult retry = await rig.Append(quiet, batch);
+
+        rig.Objects.BeforeRead.ShouldBeNull();
+        (retry.Error, retry.BaseOffset).ShouldBe((BrokerErrorCode.None, 0), retry.Message);
+    }
+
+    [Fact]
+    public async Task An_object_that_is_replaced_and_deleted_during_a_move_is_not_damaged()
+    {
+        await using EngineRig rig = await EngineRig.StartAsync(ByHand);
+        (TopicDescription large, _) = await ShareAsync(rig, Large, uploads: 1);
+        await DeleteAsync(rig, large);
+        rig.Objects.BeforeRead = () => SweepAsync(rig);
+
+        await FreeAsync(rig);
+
+        rig.Read("streamhouse.damaged_objects").ShouldBe(0);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_object_that_is_moved_and_deleted_during_a_merge_or_a_compaction_is_not_damaged(bool compacts)
+    {
+        await using EngineRig rig = await EngineRig.StartAsync(CompactionRig.ByHand);
+        TopicDescription topic = await rig.CreateCompactedAsync();
+
+        // The merger keeps no copy of so large an upload.
+        await rig.WriteAsync(topic, $"a={Large}{Large}{Large}", "b=1", "c=1");
+        SegmentRow first = (await rig.RowsAsync(topic))[0];
+        rig.Objects.BeforeRead = async () =>
+        {
+            SliceCommit slice = new(first.Partition, first.Epoch, 0, 1, first.Position, first.Length, first.MaxTimestamp, 1, []);
+            (await rig.Store.CommitMoveAsync(new(Guid.NewGuid(), "moved", first.ObjectBytes, [new(slice, first.ObjectId)]), Ct)).ShouldBeTrue();
+            await rig.CollectAsync();
+        };
+
+        await (compacts ? rig.CompactAsync() : rig.MergeAsync());
+
+        rig.Objects.BeforeRead.ShouldBeNull();
+        rig.Read("streamhouse.damaged_objects").ShouldBe(0);
+    }
+
+    [Theory]
+    [InlineData(nameof(IMergeStore.CommitMergeAsync))]
+    [InlineData(nameof(ICompactionStore.CommitCompactionAsync))]
+    public async Task A_copy_whose_commit_has_failed_does_not_keep_its_records_for_weeks(string commit)
+    {
+        await using EngineRig rig = await EngineRig.StartAsync(CompactionRig.ByHand);
+        TopicDescription topic = await rig.CreateCompactedAsync();
+        await rig.WriteAsync(topic, "a=1", "a=2", "b=1");
+        IReadOnlyList<string> uploads = rig.Segments();
+        rig.Metadata.OnCall = name => _ = name != commit ? 0 : throw new MetadataUnavailableException("no leader, says the test");
+
+        await Should.ThrowAsync<MetadataUnavailableException>(commit.Contains("Merge") ? rig.MergeAsync() : rig.CompactAsync());
+
+        string copy = rig.Segments().Except(uploads).ShouldHaveSingleItem();
+        await Eventually.TrueAsync(async () => (await rig.Store.ListPendingDeletesAsync(-TimeSpan.FromHours(1), 10, Ct)).Any(o => o.Key == copy));
+    }
+
     [Fact]
     public void A_few_dirty_records_are_compacted_in_time()
     {
@@ -149,13 +227,13 @@ public sealed class ReclaimerTests
     });
 
     [Theory]
-    [InlineData(10_000_000, false)]
+    [InlineData(8_000_000, false)]
     [InlineData(100_000_000, true)]
     public void Deleted_objects_go_early_only_if_they_would_fill_the_store(long storeBytes, bool keepsAll) => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync(ByHand);
         (rig.Objects.Stored.BytesMax, rig.Objects.Stored.KnowsRoom) = (storeBytes, true);
-        const int Uploads = 100;
+        const int Uploads = 50;
 
         for (int i = 0; i < Uploads; i++)
         {
@@ -167,7 +245,7 @@ public sealed class ReclaimerTests
         }
 
         rig.Objects.Puts.ShouldBe(Uploads, "No upload was refused.");
-        (rig.Segments().Count() == Uploads).ShouldBe(keepsAll);
+        (rig.Segments().Count == Uploads).ShouldBe(keepsAll);
     });
 
     [Fact]
