@@ -152,7 +152,7 @@ case $command in
     port=$3
     start
     ;;
-  collect) radosgw-admin -c "$dir/ceph.conf" gc process --include-all ;;
+  collect) radosgw-admin -c "$dir/ceph.conf" --admin-socket "" gc process --include-all ;;
   stop) stop ;;
   *) usage ;;
 esac

@@ -72,4 +72,4 @@ def reclaiming(history: History) -> Iterator[Check]:
         return
     slow = median(p99 for second, p99 in calm.items() if second in moving)
     usual = median(p99 for second, p99 in calm.items() if second not in moving)
-    yield slow <= 1.25 * usual, f"the producers' p99 was {slow:.1f} ms around {len(moves)} moves, and otherwise {usual:.1f} ms (at most a quarter more)"
+    yield slow <= 1.25 * usual, f"the producers' p99 was {slow:.1f} ms around {len(moves)} moves, otherwise {usual:.1f} ms (at most a quarter more)"

@@ -2,9 +2,8 @@
 
 import random
 
-from servers import Servers, require
-
 from loads.common import Period, read_all, store
+from servers import Servers, require
 
 TOPIC, PARTITIONS, KEYS = "shop.carts", 3, 2000
 

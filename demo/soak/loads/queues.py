@@ -3,9 +3,8 @@
 import time
 
 from confluent_kafka import Producer
-from servers import PATIENCE, Servers, require
-
 from loads.common import Period, store
+from servers import PATIENCE, Servers, require
 
 LETTERS, JOBS = "shop.letters", 50
 RETENTION = {"retention.ms": 120_000}

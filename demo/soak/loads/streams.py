@@ -6,9 +6,8 @@ from array import array
 from dataclasses import dataclass
 from functools import partial
 
-from servers import PATIENCE, Servers, require
-
 from loads.common import Message, Period, read_all, take
+from servers import PATIENCE, Servers, require
 
 NOISE = random.Random(0).randbytes(1 << 20)
 BURST_SECONDS = 0.1
@@ -64,7 +63,8 @@ def flow(stream: Stream, servers: Servers, period: Period) -> str:
         require(time.time() < period.end + PATIENCE, f"The group of {stream.topic} has read only {sum(read)} of {sent} records.")
         while stream.due(sent, period) <= time.time() < period.end:
             offset, partition = divmod(sent, stream.partitions)
-            producer.produce(stream.topic, stream.content(partition, offset), partition=partition, on_delivery=partial(acknowledge, offset, time.time()))
+            report = partial(acknowledge, offset, time.time())
+            producer.produce(stream.topic, stream.content(partition, offset), partition=partition, on_delivery=report)
             sent += 1
         producer.poll(0)
         for message in take(consumer, BURST_SECONDS):

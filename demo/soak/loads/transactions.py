@@ -5,9 +5,8 @@ import time
 from collections.abc import Callable
 
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
-from servers import PATIENCE, Servers, require
-
 from loads.common import Period, store, take
+from servers import PATIENCE, Servers, require
 
 TOPIC, PARTITIONS = "shop.payments", 3
 

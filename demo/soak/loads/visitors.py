@@ -4,9 +4,8 @@ import random
 import time
 from collections import deque
 
-from servers import PATIENCE, Servers, require
-
 from loads.common import Period, store, take
+from servers import PATIENCE, Servers, require
 
 TOPICS_AT_ONCE = 20
 CONFIGS = [{}, {"retention.ms": -1}, {"retention.ms": 120_000}, {"retention.bytes": 1 << 20}, {"cleanup.policy": "compact"}]

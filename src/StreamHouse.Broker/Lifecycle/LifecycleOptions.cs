@@ -75,8 +75,7 @@ public sealed record LifecycleOptions
     [Range(0, int.MaxValue)]
     public int OrphanAlertObjects { get; init; } = 1000;
 
-    /// <summary>How long the metadata remembers a deleted object. That refuses late commits. 5 min to 10 years.</summary>
-    // Each upload leaves such a row, so a fleet would gain tens of millions in a month.
+    /// <summary>How long the metadata remembers deleted topics, and deleted objects without a commit. That refuses late commits. 5 min to 10 years.</summary>
     [Range(typeof(TimeSpan), "00:05:00", "3650.00:00:00")]
-    public TimeSpan TombstoneRetention { get; init; } = TimeSpan.FromHours(1);
+    public TimeSpan TombstoneRetention { get; init; } = TimeSpan.FromDays(30);
 }

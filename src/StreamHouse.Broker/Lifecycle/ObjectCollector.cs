@@ -170,7 +170,7 @@ public sealed class ObjectCollector
         {
             await ForgetTopics(
                 found.Candidates.Select(o => now - o.Stored.LastModified + TimeSpan.FromDays(1))
-                    .Append(_options.OrphanRetention).Append(_options.TombstoneRetention).Append(2 * _options.OrphanAge).Max(),
+                    .Append(_options.TombstoneRetention).Append(2 * _options.OrphanAge).Max(),
                 ct);
         }
         catch (BrokerException e) when (e.Code is BrokerErrorCode.InvalidRequest or BrokerErrorCode.NoSpace)

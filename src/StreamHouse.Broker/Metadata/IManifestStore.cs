@@ -92,7 +92,10 @@ public interface IManifestStore
     /// <summary>Records that pending objects were deleted from the object store. Their tombstones stay.</summary>
     Task MarkDeletedAsync(IReadOnlyCollection<Guid> objectIds, CancellationToken ct);
 
-    /// <summary>Removes tombstones of objects that were deleted more than <paramref name="age"/> ago, by the store's clock.</summary>
+    /// <summary>
+    /// Removes tombstones of objects that were deleted more than <paramref name="age"/> ago, by the store's clock. That of a committed object stays
+    /// for an hour at most.
+    /// </summary>
     Task<int> ForgetTombstonesAsync(TimeSpan age, CancellationToken ct);
 }
 

@@ -14,6 +14,12 @@ internal static class ObjectSql
 
     private const int UnsharedMax = 20_000;
 
+    /// <summary>The <c>shared_until</c> of an object that was claimed before its commit. A paused server may still send that commit.</summary>
+    private const long CommitExpected = long.MaxValue;
+
+    /// <summary>The longest stay of any other deleted object's row. Each upload leaves one, so a fleet would gain tens of millions in a month.</summary>
+    private static readonly TimeSpan CommittedStayMax = TimeSpan.FromHours(1);
+
     // An undelete needs the rows of a deleted topic in a checkpoint. An unfinished branch counts as deleted too, but has a hold.
     private const string MayBePruned = "t.deleted_at IS NOT NULL AND t.kept_in IS NOT NULL AND t.id NOT IN (SELECT id FROM holds)";
 
@@ -159,7 +165,8 @@ internal static class ObjectSql
         // If a deleted object appears again after a late upload, its tombstone starts over. A tombstone that is still waiting keeps its time.
         session.Execute(
             $"""
-            INSERT INTO objects (id, key, bytes, state, changed_at) VALUES (@id, @key, @bytes, 'pending_delete', {HoldSql.ReleasedAt(session)})
+            INSERT INTO objects (id, key, bytes, state, changed_at, shared_until)
+            VALUES (@id, @key, @bytes, 'pending_delete', {HoldSql.ReleasedAt(session)}, {CommitExpected})
             ON CONFLICT (id) DO UPDATE SET key = excluded.key, deleted_at = NULL, changed_at = excluded.changed_at
              WHERE objects.state = 'pending_delete' AND objects.deleted_at IS NOT NULL
             """,
@@ -188,8 +195,14 @@ internal static class ObjectSql
         return true;
     }
 
-    public static int Forget(SqlSession session, TimeSpan age) => session.Execute(
-        "DELETE FROM objects WHERE state = 'pending_delete' AND deleted_at < @before", ("@before", Now(session) - (long)age.TotalMilliseconds));
+    public static int Forget(SqlSession session, TimeSpan age)
+    {
+        long now = Now(session);
+        long before = now - (long)age.TotalMilliseconds;
+        return session.Execute(
+            "DELETE FROM objects WHERE state = 'pending_delete' AND deleted_at < @soon AND (shared_until IS NULL OR deleted_at < @before)",
+            ("@before", before), ("@soon", Math.Max(before, now - (long)CommittedStayMax.TotalMilliseconds)));
+    }
 
     // The voters of a cluster replay each change. A deletion with a limit could remove other rows there, so each row is named.
     private static Guid[] PruneSegments(SqlSession session, int limit)

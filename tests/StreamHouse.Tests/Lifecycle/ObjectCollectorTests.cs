@@ -39,18 +39,17 @@ public class ObjectCollectorTests
     }
 
     [Fact]
-    public async Task The_row_of_a_deleted_object_goes_within_hours()
+    public async Task The_row_of_a_deleted_object_goes_within_hours_if_it_was_committed()
     {
         await using LifecycleRig rig = await LifecycleRig.StartAsync();
-        ObjectCollector collector = rig.NewCollector(rig.Clock);
-        Guid id = new("00000000-0000-4000-8000-0000000000bb");
-        await rig.Metadata.TombstoneAsync(id, SegmentKeys.Mixed(SegmentWorld.Cluster, rig.Clock.GetUtcNow(), id), 1, LifecycleRig.Ct);
-        rig.Clock.Advance(rig.Options.DeleteDelay + TimeSpan.FromSeconds(1));
-        await collector.RunOnceAsync(LifecycleRig.Ct);
-        collector.DeletedObjects.ShouldBe(1);
+        Lease lease = await rig.LedAsync();
+        SegmentObject committed = await rig.CommitAsync(lease, 0, 10);
+        await rig.Metadata.DeleteTopicAsync(lease.Partition.Topic, LifecycleRig.Ct);
+        await rig.Metadata.PruneAsync(100, LifecycleRig.Ct);
+        await rig.PassAfterAsync(Hour + Millisecond);
+        rig.Stored(committed).ShouldBeFalse();
 
-        rig.Clock.Advance(TimeSpan.FromHours(2));
-        await collector.RunOnceAsync(LifecycleRig.Ct);
+        await rig.PassAfterAsync(2 * Hour);
 
         (await rig.Metadata.ForgetTombstonesAsync(-TimeSpan.FromDays(1), LifecycleRig.Ct)).ShouldBe(0);
     }
@@ -208,7 +207,7 @@ public class ObjectCollectorTests
         rig.Stored(orphan).ShouldBeFalse();
 
         ObjectCommit late = orphan.ToCommit(LifecycleRig.Me);
-        await rig.PassAfterAsync(Hour);
+        await rig.PassAfterAsync(TimeSpan.FromDays(30));
         await Should.ThrowAsync<ObjectTombstonedException>(() => rig.Metadata.CommitAsync(late, LifecycleRig.Ct));
         await rig.PassAfterAsync(Millisecond);
         (await rig.Metadata.CommitAsync(late, LifecycleRig.Ct)).ShouldBe([SliceOutcome.Fenced]);
