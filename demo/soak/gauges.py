@@ -74,8 +74,8 @@ def of_metrics(servers: Servers, address: str) -> dict[str, float]:
 def of_fleet_stores(folder: Path) -> Sample:
     """The bucket stands for the disk, and the database has the metadata."""
     table_bytes, rows = subprocess.check_output(["psql", os.environ["DATABASE_URL"], "-AtF", " ", "-c", TABLES_SQL]).split()
-    command = ["radosgw-admin", "-c", folder / "s3" / "ceph.conf", "bucket", "stats", "--bucket", os.environ["STREAMHOUSE_BUCKET"]]
-    bucket = json.loads(subprocess.check_output(command))["usage"]["rgw.main"]
+    command = ["radosgw-admin", "-c", folder / "s3" / "ceph.conf", "--admin-socket", "", "bucket", "stats"]
+    bucket = json.loads(subprocess.check_output([*command, "--bucket", os.environ["STREAMHOUSE_BUCKET"]]))["usage"]["rgw.main"]
     return {
         ("metadata", "PostgreSQL"): int(table_bytes) / MIB,
         ("rows", "PostgreSQL"): int(rows),

@@ -48,7 +48,7 @@ def writes(history: History, disk_mib: int) -> Iterator[Check]:
     disks, disks_min = written_mib(history) / disk_mib, DISKS_AN_HOUR * history.seconds / 3600
     yield disks >= disks_min, f"the records had {disks:.1f} times the {disk_mib} MiB of a disk (at least {disks_min:.1f})"
     rates = history.figures["writes"]["producers"]
-    ratio = sum(part(history, rates, 5 / 6, 1)) / sum(part(history, rates, 0, 1 / 6))
+    ratio = mean(part(history, rates, 5 / 6, 1)) / mean(part(history, rates, 0, 1 / 6))
     yield ratio >= 0.9, f"the last sixth wrote {ratio:.2f} times as fast as the first (at least 0.9)"
 
 

@@ -12,8 +12,8 @@ public interface IReclaimStore
     /// <summary>The slices of an object that pruning will keep, in the order of their positions.</summary>
     Task<IReadOnlyList<LiveSlice>> ListLiveSlicesAsync(Guid objectId, CancellationToken ct);
 
-    /// <summary>The sum of <see cref="ObjectUse.DeadBytes"/>. It reads the whole manifest.</summary>
-    Task<long> MeasureDeadBytesAsync(CancellationToken ct);
+    /// <summary>Sums up <see cref="ObjectUse.DeadBytes"/>. It reads the whole manifest.</summary>
+    Task<DeadTotals> MeasureDeadBytesAsync(CancellationToken ct);
 
     /// <summary>The size of the objects that wait for deletion.</summary>
     Task<long> MeasureHeldBytesAsync(CancellationToken ct);
@@ -35,6 +35,11 @@ public interface IReclaimStore
 /// <param name="TrimmedOffsets">The offsets of those slices that are below their log starts.</param>
 /// <param name="AgeMs">The time since its commit. It is 0 while other leaders may still commit slices of it.</param>
 public sealed record ObjectUse(Guid ObjectId, string Key, long Bytes, long DeadBytes, long Slices, long TrimmedOffsets, long AgeMs);
+
+/// <summary>The bytes of deleted records that the manifest still lists.</summary>
+/// <param name="SharedBytes">Those in objects with live slices. Only a move or a merge frees them.</param>
+/// <param name="UnprunedBytes">The objects without a live slice. They only wait for their deletion, so they count as held.</param>
+public sealed record DeadTotals(long SharedBytes, long UnprunedBytes);
 
 /// <summary>A slice with what its copy needs to know.</summary>
 /// <param name="AgentGroup">That of its topic. Empty for the default group.</param>

@@ -31,13 +31,14 @@ internal sealed class Reclaimer(MergeOptions options, MergeServices services)
     /// <summary>Measures all objects, and finds those with the largest dead shares.</summary>
     public async Task<SpaceSurvey> SurveyAsync(bool isFull, CancellationToken ct)
     {
-        (long bytes, long dead) = (0, 0);
+        (long bytes, long dead, long unpruned) = (0, 0, 0);
         List<ObjectUse> candidates = [];
         IReadOnlyList<ObjectUse> page = [];
         do
         {
             page = await _metadata.ListObjectUsesAsync(page.Count == 0 ? Guid.Empty : page[^1].ObjectId, PageObjects, ct);
-            foreach (ObjectUse use in page)
+            unpruned += page.Where(use => use.Slices == 0).Sum(use => use.Bytes);
+            foreach (ObjectUse use in page.Where(use => use.Slices > 0))
             {
                 _findings.Keep(use);
                 bytes += use.Bytes;
@@ -51,7 +52,7 @@ internal sealed class Reclaimer(MergeOptions options, MergeServices services)
         }
         while (page.Count == PageObjects);
         _findings.ForgetOthers();
-        return new SpaceSurvey(bytes - dead, dead, await _metadata.MeasureHeldBytesAsync(ct), candidates);
+        return new SpaceSurvey(bytes - dead, dead, unpruned + await _metadata.MeasureHeldBytesAsync(ct), candidates);
     }
 
     /// <summary>Frees the cheapest objects, until the store has few enough dead bytes.</summary>

@@ -24,7 +24,7 @@ internal sealed class LocalServer(
     private static readonly TimeSpan SpaceWaitMax = TimeSpan.FromSeconds(1);
 
     private readonly SharedScan<ObjectTotals> _objects = new(metadata.MeasureObjectsAsync, clock);
-    private readonly SharedScan<(long, long)> _space = new(
+    private readonly SharedScan<(DeadTotals, long)> _space = new(
         async ct => (await metadata.MeasureDeadBytesAsync(ct), await metadata.MeasureHeldBytesAsync(ct)), clock);
 
     public Guid Incarnation => leadership.Incarnation;
@@ -55,12 +55,22 @@ internal sealed class LocalServer(
         Dictionary<TopicPartition, PartitionStatus> partitions = (await marks.ReadAsync([.. known], ct)).ToDictionary(p => p.Partition);
         GroupLag lag = GroupLag.Of(offsets, partitions.GetValueOrDefault);
         int readers = (await groups.ListGroupsAsync(ct)).Count(group => group.ProtocolType != ServiceProtocol.ProtocolType);
-        (long? dead, long? held) = await TryMeasureSpaceAsync(ct);
-        return new BrokerUsage(objects.Objects, objects.Bytes, readers, lag) { DeadBytes = dead > objects.Bytes ? objects.Bytes : dead, HeldBytes = held };
+        if (await TryMeasureSpaceAsync(ct) is not ({ } dead, long held))
+        {
+            return new BrokerUsage(objects.Objects, objects.Bytes, readers, lag);
+        }
+
+        // The two scans see different moments.
+        long bytes = Math.Max(0, objects.Bytes - dead.UnprunedBytes);
+        return new BrokerUsage(objects.Objects, bytes, readers, lag)
+        {
+            DeadBytes = Math.Min(bytes, dead.SharedBytes),
+            HeldBytes = held + dead.UnprunedBytes,
+        };
     });
 
     // A large manifest takes long, and a leader of the metadata that has an older version refuses the calls. Neither is a fault.
-    private async Task<(long? Dead, long? Held)> TryMeasureSpaceAsync(CancellationToken ct)
+    private async Task<(DeadTotals Dead, long Held)?> TryMeasureSpaceAsync(CancellationToken ct)
     {
         using CancellationTokenSource late = new(SpaceWaitMax, clock);
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(ct, late.Token);
@@ -70,7 +80,7 @@ internal sealed class LocalServer(
         }
         catch (Exception e) when (e is OperationCanceledException or BrokerException { Code: BrokerErrorCode.InvalidRequest })
         {
-            return default;
+            return null;
         }
     }
 }

@@ -52,8 +52,13 @@ internal static class ReclaimSql
         """,
         static row => new LiveSlice(ManifestSql.Map(row), row.Text(16), row.Text(17), row.Long(18)), ("@object", objectId));
 
-    public static long MeasureDead(SqlSession session) => session.Scalar(
-        $"SELECT CAST(sum({DeadBytes}) AS bigint) FROM ({Uses} GROUP BY s.object_id) u CROSS JOIN objects o WHERE o.id = u.object_id") ?? 0;
+    public static DeadTotals MeasureDead(SqlSession session) => session.Query(
+        $"""
+        SELECT CAST(coalesce(sum(CASE WHEN u.slices > 0 THEN {DeadBytes} END), 0) AS bigint),
+               CAST(coalesce(sum(CASE WHEN u.slices = 0 THEN o.bytes END), 0) AS bigint)
+          FROM ({Uses} GROUP BY s.object_id) u CROSS JOIN objects o WHERE o.id = u.object_id
+        """,
+        static row => new DeadTotals(row.Long(0), row.Long(1)))[0];
 
     public static long MeasureHeld(SqlSession session) =>
         session.Scalar("SELECT CAST(sum(bytes) AS bigint) FROM objects WHERE state = 'pending_delete' AND deleted_at IS NULL") ?? 0;

@@ -14,7 +14,7 @@ public sealed partial class SqlMetadataStore
         await _sql.QueryAsync(s => ReclaimSql.ListLive(s, objectId), ct);
 
     /// <inheritdoc/>
-    public Task<long> MeasureDeadBytesAsync(CancellationToken ct) => _sql.QueryAsync(ReclaimSql.MeasureDead, ct);
+    public Task<DeadTotals> MeasureDeadBytesAsync(CancellationToken ct) => _sql.QueryAsync(ReclaimSql.MeasureDead, ct);
 
     /// <inheritdoc/>
     public Task<long> MeasureHeldBytesAsync(CancellationToken ct) => _sql.QueryAsync(ReclaimSql.MeasureHeld, ct);

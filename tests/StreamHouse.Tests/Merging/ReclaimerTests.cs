@@ -25,7 +25,7 @@ public sealed class ReclaimerTests
         (TopicDescription large, TopicDescription quiet) = await ShareAsync(rig, Large, uploads: 5);
         IReadOnlyList<SegmentRow> before = await rig.RowsAsync(quiet);
         await DeleteAsync(rig, large);
-        (await rig.Store.MeasureDeadBytesAsync(Ct)).ShouldBeInRange(995_000, 1_005_000);
+        (await rig.Store.MeasureDeadBytesAsync(Ct)).SharedBytes.ShouldBeInRange(995_000, 1_005_000);
 
         await FreeAsync(rig);
 
@@ -37,6 +37,22 @@ public sealed class ReclaimerTests
         (await rig.RowsAsync(quiet)).Select(r => (r.BaseOffset, r.MaxTimestamp)).ShouldBe(before.Select(r => (r.BaseOffset, r.MaxTimestamp)));
         (await rig.ReadAllAsync(quiet)).ShouldBe(["0:q", "1:q", "2:q", "3:q", "4:q"]);
         (await SegmentInspector.InspectAsync(rig.Objects, (await rig.RowsAsync(quiet))[0].Key, Ct)).Problems.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task An_object_without_live_records_counts_as_held_before_it_is_pruned()
+    {
+        await using EngineRig rig = await EngineRig.StartAsync(ByHand);
+        TopicDescription topic = await rig.CreateTopicAsync();
+        await rig.AppendAsync(topic, Large);
+        await rig.TierAsync(topic);
+
+        await rig.Store.DeleteTopicAsync(topic.Id, Ct);
+
+        SpaceSurvey survey = await rig.Broker.Reclaimer!.SurveyAsync(isFull: false, Ct);
+        (survey.LiveBytes, survey.DeadBytes, survey.HeldBytes).ShouldBe((0, 0, StoredBytes(rig)));
+        BrokerUsage usage = await rig.Broker.Server.MeasureUsageAsync(Ct);
+        (usage.ObjectBytes, usage.DeadBytes, usage.HeldBytes).ShouldBe((0, 0, StoredBytes(rig)));
     }
 
     [Fact]

@@ -127,7 +127,8 @@ public abstract class MergeStoreContract : MetadataStoreContract
         objects.Select(id => uses.Single(use => use.ObjectId == id)).Select(use => (use.Slices, use.TrimmedOffsets))
             .ShouldBe([(0, 0), (1, 5), (1, 0)]);
         (await Store.ListObjectUsesAsync(uses[0].ObjectId, 1, Ct)).ShouldHaveSingleItem().ObjectId.ShouldBe(uses[1].ObjectId);
-        (await Store.MeasureDeadBytesAsync(Ct)).ShouldBe(uses.Sum(use => use.DeadBytes));
+        ObjectUse unpruned = uses.Single(use => use.ObjectId == objects[0]);
+        (await Store.MeasureDeadBytesAsync(Ct)).ShouldBe(new(uses.Sum(use => use.DeadBytes) - unpruned.Bytes, unpruned.Bytes));
         LiveSlice live = (await Store.ListLiveSlicesAsync(objects[1], Ct)).ShouldHaveSingleItem();
         live.LogStartOffset.ShouldBe(15);
         MoveCommit move = MoveOf(live.Row);

@@ -188,7 +188,8 @@ internal sealed partial class SimMetadataStore(SimDatabase database, SimProcess 
     public Task<IReadOnlyList<LiveSlice>> ListLiveSlicesAsync(Guid objectId, CancellationToken ct) =>
         CallAsync(nameof(ListLiveSlicesAsync), s => s.ListLiveSlicesAsync(objectId, ct), ct);
 
-    public Task<long> MeasureDeadBytesAsync(CancellationToken ct) => CallAsync(nameof(MeasureDeadBytesAsync), s => s.MeasureDeadBytesAsync(ct), ct);
+    public Task<DeadTotals> MeasureDeadBytesAsync(CancellationToken ct) =>
+        CallAsync(nameof(MeasureDeadBytesAsync), s => s.MeasureDeadBytesAsync(ct), ct);
 
     public Task<int> ForgetDeletedTopicsAsync(TimeSpan age, CancellationToken ct) =>
         CallAsync(nameof(ForgetDeletedTopicsAsync), s => s.ForgetDeletedTopicsAsync(age, ct), ct);
