@@ -30,7 +30,7 @@ internal sealed record GrpcOptions : TlsSettings, IValidatableObject
     /// Bytes of all connections together: arriving and unread requests, unsent responses, and 8 KiB for each call. Above it the server closes the
     /// connection that holds the most.
     /// </summary>
-    [Range(typeof(long), "50331648", "68719476736")]
+    [Range(typeof(long), "8388608", "68719476736")]
     public long BuffersBytesMax { get; init; } = 256L << 20;
 
     /// <summary>Estimated bytes of all decoded requests that wait. Above it large requests are refused with a retriable error.</summary>

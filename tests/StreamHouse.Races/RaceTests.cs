@@ -27,6 +27,7 @@ public sealed class RaceTests(WidenedProduct product, ITestOutputHelper output) 
     [InlineData(Workload.Registry)]
     [InlineData(Workload.Queues)]
     [InlineData(Workload.Shares)]
+    [InlineData(Workload.Unpacking)]
     public async Task Workload_finds_no_race(Workload workload)
     {
         for (int round = 0; round < (Tier.IsLong ? 4 : 1); round++)

@@ -27,7 +27,7 @@ internal sealed class AsyncSignal(TimeProvider clock)
     /// <summary>Waits for <see cref="Set"/>. One caller at a time.</summary>
     /// <param name="timeout">The longest wait, or <see cref="Timeout.InfiniteTimeSpan"/>.</param>
     /// <returns>False if the wait timed out.</returns>
-    public async Task<bool> WaitAsync(TimeSpan timeout)
+    public Task<bool> WaitAsync(TimeSpan timeout)
     {
         TaskCompletionSource<bool> waiter = new(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_lock)
@@ -35,17 +35,18 @@ internal sealed class AsyncSignal(TimeProvider clock)
             if (_set)
             {
                 _set = false;
-                return true;
+                return Task.FromResult(true);
             }
 
             // Only loops and uploads wait, and both fail the engine with this exception.
             Invariant.Check(_waiter is null, "One caller waits at a time.");
             _waiter = waiter;
         }
-        if (timeout == Timeout.InfiniteTimeSpan)
-        {
-            return await waiter.Task;
-        }
+        return timeout == Timeout.InfiniteTimeSpan ? waiter.Task : WaitAtMostAsync(waiter, timeout);
+    }
+
+    private async Task<bool> WaitAtMostAsync(TaskCompletionSource<bool> waiter, TimeSpan timeout)
+    {
         // Round up. Timers ignore fractions of a millisecond, so the wait would end too early.
         TimeSpan rounded = TimeSpan.FromMilliseconds(Math.Ceiling(timeout.TotalMilliseconds));
         await using (clock.CreateTimer(Expire, waiter, rounded, Timeout.InfiniteTimeSpan))

@@ -15,9 +15,20 @@ namespace StreamHouse.Broker.Cluster;
 /// partitions of each topic are also spread over processes and zones, with some slack. So few partitions move when a process joins or leaves.
 /// Loads play no part, because each process would see other ones. The balancer stores its choices in the lease rows instead.
 /// </remarks>
-internal static class Assignment
+internal sealed class Assignment
 {
-    private const double TopicSlack = 0.25;
+    private readonly Dictionary<(string AgentGroup, bool IsHidden), Seating?> _seatings = [];
+    private readonly bool _ignorePreferences;
+
+    /// <summary>Computes <see cref="Leased"/> for a view.</summary>
+    public Assignment(ClusterView view, bool ignorePreferences = false)
+    {
+        _ignorePreferences = ignorePreferences;
+        Add(view, view.Topics.Values);
+    }
+
+    /// <summary>The result of <see cref="ComputeLeased"/>.</summary>
+    public Dictionary<TopicPartition, ClusterNode> Leased { get; } = [];
 
     /// <summary>Assigns the partitions of all topics.</summary>
     /// <param name="view">The cluster.</param>
@@ -37,23 +48,35 @@ internal static class Assignment
     }
 
     /// <summary>Like <see cref="Compute"/>, without quorum partitions. The leader of each of those depends only on its own row.</summary>
-    public static Dictionary<TopicPartition, ClusterNode> ComputeLeased(ClusterView view, bool ignorePreferences = false)
+    public static Dictionary<TopicPartition, ClusterNode> ComputeLeased(ClusterView view, bool ignorePreferences = false) =>
+        new Assignment(view, ignorePreferences).Leased;
+
+    /// <summary>Adds topics, without a walk over all partitions.</summary>
+    /// <param name="view">A view that has the processes and the pins of the first one (<see cref="ClusterView.RowsChangedSince(ClusterView)"/>).</param>
+    /// <param name="topics">Its new topics.</param>
+    /// <returns>The older partitions that have another process now.</returns>
+    public HashSet<TopicPartition> Add(ClusterView view, IEnumerable<TopicDescription> topics)
     {
-        Dictionary<TopicPartition, ClusterNode> assigned = [];
-        foreach (IGrouping<(string AgentGroup, bool IsHidden), TopicDescription> group in view.Topics.Values
+        HashSet<TopicPartition> moved = [];
+        foreach (IGrouping<(string AgentGroup, bool IsHidden), TopicDescription> group in topics
             .Where(t => DurabilityRules.Of(t.Durability).CanMove).GroupBy(t => (t.AgentGroup, t.IsHidden)))
         {
-            List<ClusterNode> nodes = [.. view.Nodes.Where(n => n.Session.AgentGroup == group.Key.AgentGroup && n.Session.Capacity > 0 && !n.IsDraining)];
-            List<ClusterNode> reachable = nodes.FindAll(n => !IsCutOff(view, n));
-            if (nodes.Count > 0)
+            if (!_seatings.TryGetValue(group.Key, out Seating? seating))
             {
-                // If no process can reach the others, clients and stores may still reach them all.
-                List<ClusterNode> able = reachable.Count > 0 ? reachable : nodes;
-                Assign([.. group], able, partition => ignorePreferences ? null : view.FindLease(partition)?.PreferredAgent, assigned);
-                ApplyBalancer(view, group, able, assigned);
+                _seatings[group.Key] = seating = CreateSeating(view, group.Key.AgentGroup);
             }
+            HashSet<TopicId> added = [.. group.Select(t => t.Id)];
+            seating?.Add(group, partition => _ignorePreferences ? null : view.FindLease(partition)?.PreferredAgent, (partition, seated) =>
+            {
+                ClusterNode node = FindBalanced(view, partition, seating.Nodes) ?? seated;
+                if (!added.Contains(partition.Topic) && Leased[partition].Incarnation != node.Incarnation)
+                {
+                    moved.Add(partition);
+                }
+                Leased[partition] = node;
+            });
         }
-        return assigned;
+        return moved;
     }
 
     /// <summary>Whether most other processes of the agent group have had no connection to a process for a whole time-to-live.</summary>
@@ -69,69 +92,19 @@ internal static class Assignment
         return others > 1 && without * 2 > others;
     }
 
-    // This comes last. Otherwise each choice would use up room of its agent, and displace another partition.
-    private static void ApplyBalancer(
-        ClusterView view, IEnumerable<TopicDescription> topics, List<ClusterNode> able, Dictionary<TopicPartition, ClusterNode> assigned)
+    private static Seating? CreateSeating(ClusterView view, string agentGroup)
     {
-        foreach (TopicDescription topic in view.FollowsBalancer ? topics : [])
-        {
-            for (int i = 0; i < topic.Partitions; i++)
-            {
-                if (view.FindLease(new TopicPartition(topic.Id, i)) is { } row && view.BalancedAgentOf(row) is { } agent
-                    && able.Find(n => n.AgentId == agent) is { } chosen)
-                {
-                    assigned[row.Partition] = chosen;
-                }
-            }
-        }
+        List<ClusterNode> nodes = [.. view.Nodes.Where(n => n.Session.AgentGroup == agentGroup && n.Session.Capacity > 0 && !n.IsDraining)];
+        List<ClusterNode> reachable = nodes.FindAll(n => !IsCutOff(view, n));
+
+        // If no process can reach the others, clients and stores may still reach them all.
+        List<ClusterNode> able = reachable.Count > 0 ? reachable : nodes;
+        return able.Count > 0 ? new Seating(able) : null;
     }
 
-    private static void Assign(
-        List<TopicDescription> topics, List<ClusterNode> nodes, Func<TopicPartition, string?> preferredAgent,
-        Dictionary<TopicPartition, ClusterNode> assigned)
-    {
-        Room all = new(topics.Sum(t => t.Partitions), nodes);
-        List<(ulong Order, TopicPartition Partition, Room Topic)> open = [];
-        foreach (TopicDescription topic in topics)
-        {
-            Room room = new(topic.Partitions, nodes, TopicSlack);
-            for (int i = 0; i < topic.Partitions; i++)
-            {
-                TopicPartition partition = new(topic.Id, i);
-                int preferred = preferredAgent(partition) is { } agent ? nodes.FindIndex(n => n.AgentId == agent) : -1;
-                if (preferred < 0)
-                {
-                    open.Add((StableHash.Of(partition), partition, room));
-                    continue;
-                }
-                assigned[partition] = nodes[preferred];
-                all.Take(preferred);
-                room.Take(preferred);
-            }
-        }
-        open.Sort(static (a, b) => a.Order.CompareTo(b.Order));
-        ulong[] seeds = [.. nodes.Select(n => StableHash.Of(n.AgentId))];
-        foreach ((ulong order, TopicPartition partition, Room topic) in open)
-        {
-            int best = Choose(seeds, order, node => all.Has(node) && topic.Has(node)) ?? Choose(seeds, order, all.Has) ?? Choose(seeds, order, _ => true)!.Value;
-            assigned[partition] = nodes[best];
-            all.Take(best);
-            topic.Take(best);
-        }
-    }
+    // The seating does not know the balancer's choices. Otherwise each would use up room of its agent, and displace another partition.
+    private static ClusterNode? FindBalanced(ClusterView view, TopicPartition partition, List<ClusterNode> able) =>
+        view.FollowsBalancer && view.FindLease(partition) is { } row && view.BalancedAgentOf(row) is { } agent ? Find(able, agent) : null;
 
-    private static int? Choose(ulong[] seeds, ulong order, Func<int, bool> hasRoom)
-    {
-        int? best = null;
-        ulong highest = 0;
-        for (int i = 0; i < seeds.Length; i++)
-        {
-            ulong score = StableHash.Mix(order ^ seeds[i]);
-            if ((best is null || score > highest) && hasRoom(i))
-            {
-                (best, highest) = (i, score);
-            }
-        }
-        return best;
-    }
+    private static ClusterNode? Find(List<ClusterNode> nodes, string agent) => nodes.Find(n => n.AgentId == agent);
 }

@@ -42,7 +42,11 @@ internal sealed class AssignmentHistory(TimeProvider clock)
     }
 
     /// <summary>Records a view with its <see cref="Assignment.ComputeLeased"/>. Ignores a view that is not newer than the last one.</summary>
-    public void Observe(ClusterView view, Dictionary<TopicPartition, ClusterNode> assigned)
+    /// <param name="view">The view.</param>
+    /// <param name="assigned">Its assignment.</param>
+    /// <param name="moves">The partitions that new topics have displaced since an earlier view, if the caller knows them.</param>
+    public void Observe(
+        ClusterView view, Dictionary<TopicPartition, ClusterNode> assigned, (ClusterView Since, HashSet<TopicPartition> Partitions)? moves = null)
     {
         lock (_lock)
         {
@@ -55,6 +59,10 @@ internal sealed class AssignmentHistory(TimeProvider clock)
             ImmutableDictionary<TopicPartition, AssignmentMark>.Builder marks = before.Marks.ToBuilder();
             List<Lease> newlyLed = [];
             List<Lease>? changed = view.RowsChangedSince(before.View);
+            if (changed?.Exists(row => row.Replicas is null && before.View.FindLease(row.Partition) is null) == true)
+            {
+                changed = moves?.Since == before.View ? [.. changed.Union(moves.Value.Partitions.Select(view.FindLease).OfType<Lease>())] : null;
+            }
             foreach (Lease lease in changed ?? view.Leases)
             {
                 ClusterNode? leader = lease.Holder is { } holder ? view.Find(holder) : null;

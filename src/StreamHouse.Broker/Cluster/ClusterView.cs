@@ -68,7 +68,8 @@ public sealed class ClusterView : IClusterView
     /// <summary>The holders with the lost ones.</summary>
     internal IReadOnlyList<ReplicaHolder> AllHolders { get; }
 
-    private ViewStep Step { get; init; } = new();
+    /// <summary>Stands for this view in <see cref="RowsChangedSince(ViewStep)"/>, and does not keep its rows alive.</summary>
+    internal ViewStep Step { get; private init; } = new();
 
     /// <inheritdoc/>
     public PartitionReplicas? ReplicasOf(TopicPartition partition) =>
@@ -117,13 +118,16 @@ public sealed class ClusterView : IClusterView
     }
 
     /// <summary>
-    /// Lists the rows whose leaders or replicas differ from an earlier view, and those of new quorum partitions. Null if servers or pins may differ
-    /// too, if a topic was deleted, or if there are other new partitions.
+    /// Lists the rows whose leaders or replicas differ from an earlier view, and those of new topics and new quorum partitions. Null if servers or
+    /// pins may differ too, if a topic was deleted, or if there are other new partitions.
     /// </summary>
-    internal List<Lease>? RowsChangedSince(ClusterView before) =>
-        Step.Since(before.Step, static step => step.Partitions)?.Select(partition => _leases[partition]).ToList();
+    internal List<Lease>? RowsChangedSince(ClusterView before) => RowsChangedSince(before.Step);
 
-    /// <summary>Lists the topics that are new or changed since an earlier view. Null whenever <see cref="RowsChangedSince"/> is.</summary>
+    /// <inheritdoc cref="RowsChangedSince(ClusterView)"/>
+    internal List<Lease>? RowsChangedSince(ViewStep before) =>
+        Step.Since(before, static step => step.Partitions)?.Select(partition => _leases[partition]).ToList();
+
+    /// <summary>Lists the topics that are new or changed since an earlier view. Null whenever <see cref="RowsChangedSince(ClusterView)"/> is.</summary>
     internal List<TopicDescription>? TopicsChangedSince(ClusterView before) =>
         Step.Since(before.Step, static step => step.Topics)?.Select(topic => Topics[topic]).ToList();
 
@@ -132,12 +136,12 @@ public sealed class ClusterView : IClusterView
         && node.Before.Report.Unreachable.SequenceEqual(node.After.Report.Unreachable);
 
     private bool HasSameGroupAndPin(Lease row) =>
-        FindLease(row.Partition) is not { } known ? row.Replicas is { SalvagedGroup: null }
+        FindLease(row.Partition) is not { } known ? row is { Replicas: { SalvagedGroup: null } } or { Replicas: null, PreferredAgent: null, BalancedAgent: null }
         : known.Replicas?.SalvagedGroup is null
             && (known.GroupId, known.PreferredAgent, known.BalancedAgent) == (row.GroupId, row.PreferredAgent, row.BalancedAgent);
 
     private bool KeepsAssignment(ClusterChanges changes, IReadOnlyList<ClusterNode> nodes) =>
-        changes.Topics.All(t => t.Durability == Durability.Quorum || Topics.GetValueOrDefault(t.Id)?.Partitions == t.Partitions)
+        changes.Topics.All(t => t.Durability == Durability.Quorum || (Topics.GetValueOrDefault(t.Id) ?? t).Partitions == t.Partitions)
         && changes.DeletedTopics.Count == 0 && this != Unknown && AllHolders.SequenceEqual(changes.Holders ?? [])
         && changes.Leases.All(HasSameGroupAndPin) && Nodes.Count == nodes.Count && Nodes.Zip(nodes).All(HasSamePlace);
 }

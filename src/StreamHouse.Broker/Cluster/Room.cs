@@ -27,13 +27,16 @@ internal sealed class Room
         int Limit(int capacity) => (int)Math.Ceiling((share * capacity) - 1e-9) + (int)(share * capacity * slack);
     }
 
+    /// <summary>Whether every process may get another partition.</summary>
+    public bool HasEverywhere => !_nodes.AsSpan().ContainsAnyInRange(int.MinValue, 0) && !_zones.AsSpan().ContainsAnyInRange(int.MinValue, 0);
+
     /// <summary>Whether a process may get another partition.</summary>
     public bool Has(int node) => _nodes[node] > 0 && _zones[_zoneOf[node]] > 0;
 
-    /// <summary>Counts a partition that a process gets.</summary>
-    public void Take(int node)
+    /// <summary>Counts partitions that a process gets. The count is negative if it gives them back.</summary>
+    public void Take(int node, int count)
     {
-        _nodes[node]--;
-        _zones[_zoneOf[node]]--;
+        _nodes[node] -= count;
+        _zones[_zoneOf[node]] -= count;
     }
 }

@@ -3,7 +3,7 @@ using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Cluster;
 
-/// <summary>Links a view to the last ones that differ from it only in leaders, replicas, settings and new quorum partitions. Immutable.</summary>
+/// <summary>Links a view to the last ones that differ from it only in leaders, replicas, settings, new topics and new quorum partitions. Immutable.</summary>
 /// <remarks>Every server reads each election and each new topic. Without these links, each would walk all partitions for it.</remarks>
 internal sealed class ViewStep
 {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Diagnostics;
@@ -28,10 +29,10 @@ internal sealed class LeaseKeeper(
     private static readonly TimeSpan ExpectingMax = TimeSpan.FromSeconds(5);
 
     private volatile ClusterView _applied = ClusterView.Unknown;
-    private Dictionary<TopicPartition, ClusterNode> _assigned = [];
+    private Assignment _assignment = new(ClusterView.Unknown);
 
-    // The leases of the applied view that this class takes. Each scan walks them, so it leaves out those of quorum partitions.
-    private List<Lease> _leases = [];
+    // The leases that may need a step, with their assigned processes. Each scan walks them. Quorum partitions are never among them.
+    private volatile ImmutableDictionary<TopicPartition, ClusterNode?> _unsettled = ImmutableDictionary<TopicPartition, ClusterNode?>.Empty;
     private long _assignedAt = clock.GetTimestamp();
     private long _appliedAt = clock.GetTimestamp();
     private bool _expects;
@@ -67,6 +68,7 @@ internal sealed class LeaseKeeper(
             Assign(view);
             groups.Follow();
         }
+        Review(_applied, partitions.TakeClosed());
     }
 
     /// <summary>Applies the newest view of the cluster, and takes the free leases that are assigned to this process. One caller at a time.</summary>
@@ -75,7 +77,7 @@ internal sealed class LeaseKeeper(
         Follow();
         ClusterView view = _applied;
         Guid me = leadership.Incarnation;
-        List<HeldLease> wanted = [.. _leases.Where(l => IsDue(view, l, me)).Select(l => new HeldLease(l.Partition, l.Epoch))];
+        List<HeldLease> wanted = [.. UnsettledIn(view).Where(l => IsDue(view, l, me)).Select(l => new HeldLease(l.Partition, l.Epoch))];
         if (wanted.Count > 0)
         {
             long began = clock.GetTimestamp();
@@ -89,7 +91,7 @@ internal sealed class LeaseKeeper(
             groups.Follow();
             await cluster.ReadAsync();
         }
-        _expects = _leases.Any(l => IsAssigned(l.Partition, me) && l.Holder != me);
+        _expects = UnsettledIn(view).Any(l => IsAssigned(l.Partition, me) && l.Holder != me);
     }
 
     /// <summary>Hands over the partitions that other processes should lead.</summary>
@@ -104,10 +106,10 @@ internal sealed class LeaseKeeper(
             return false;
         }
         Guid me = leadership.Incarnation;
-        Dictionary<TopicPartition, ClusterNode> assigned = _assigned;
-        ILookup<ClusterNode, PartitionWriter> moving = LeasedPartitions
-            .Where(p => assigned.TryGetValue(p.Partition, out ClusterNode? node) && node.Incarnation != me && !handOver.HasMissed(node.Incarnation))
-            .ToLookup(p => assigned[p.Partition]);
+        ImmutableDictionary<TopicPartition, ClusterNode?> assigned = _unsettled;
+        ILookup<ClusterNode, PartitionWriter> moving = (HoldsAssignedToOthers ? LeasedPartitions : [])
+            .Where(p => assigned.GetValueOrDefault(p.Partition) is { } node && node.Incarnation != me && !handOver.HasMissed(node.Incarnation))
+            .ToLookup(p => assigned[p.Partition]!);
         return await handOver.RunAsync(moving, me, canWrite, ct);
     }
 
@@ -127,7 +129,12 @@ internal sealed class LeaseKeeper(
     private IEnumerable<PartitionWriter> LeasedPartitions => partitions.Unreplicated.Where(p => p.IsOpen);
 
     private bool HoldsAssignedToOthers =>
-        LeasedPartitions.Any(p => _assigned.TryGetValue(p.Partition, out ClusterNode? node) && node.Incarnation != leadership.Incarnation);
+        _unsettled.Any(u => u.Value is { } node && node.Incarnation != leadership.Incarnation && FindOpen(u.Key) is not null);
+
+    private PartitionWriter? FindOpen(TopicPartition partition) =>
+        partitions.Find(partition) is { Durability.IsReplicated: false, IsOpen: true } writer ? writer : null;
+
+    private IEnumerable<Lease> UnsettledIn(ClusterView view) => _unsettled.Keys.Select(partition => view.FindLease(partition)!);
 
     private TopicDescription? Find(TopicId topic) => catalog.Find(topic) ?? hidden.Find(topic);
 
@@ -156,10 +163,14 @@ internal sealed class LeaseKeeper(
     private void CloseLost(ClusterView view)
     {
         Guid me = leadership.Incarnation;
+        if (view.RowsChangedSince(_applied)?.Select(row => row.Partition).Concat(_unsettled.Keys).Any(p => IsLost(FindOpen(p))) == false)
+        {
+            return;
+        }
         List<PartitionWriter> lost = [];
         foreach (PartitionWriter partition in LeasedPartitions)
         {
-            if (view.FindLease(partition.Partition) is { } lease && lease.Holder != me && lease.Epoch >= partition.Epoch && !handOver.IsMoving(partition))
+            if (IsLost(partition))
             {
                 lost.Add(partition);
                 partition.Close(
@@ -170,32 +181,60 @@ internal sealed class LeaseKeeper(
         {
             Log.Lost(logger, lost.Count, first.Topic, first.Partition.Partition);
         }
+
+        bool IsLost(PartitionWriter? writer) => writer is not null && view.FindLease(writer.Partition) is { } lease
+            && lease.Holder != me && lease.Epoch >= writer.Epoch && !handOver.IsMoving(writer);
     }
 
     private void Assign(ClusterView view)
     {
+        bool hasMoved;
         if (view.RowsChangedSince(_applied) is { } changed)
         {
-            if (changed.Exists(static l => l.Replicas is null))
-            {
-                (_leases, _appliedAt) = (_leases.ConvertAll(l => view.FindLease(l.Partition)!), clock.GetTimestamp());
-            }
-            History.Observe(view, assigned: _assigned);
-            _applied = view;
-            return;
+            HashSet<TopicPartition> moved = _assignment.Add(view, view.TopicsChangedSince(_applied)!.Where(t => !_applied.Topics.ContainsKey(t.Id)));
+            Review(view, changed.Select(row => row.Partition).Concat(moved));
+            History.Observe(view, _assignment.Leased, (_applied, moved));
+            _appliedAt = changed.Exists(static l => l.Replicas is null) ? clock.GetTimestamp() : _appliedAt;
+            hasMoved = moved.Count > 0;
         }
-        Dictionary<TopicPartition, ClusterNode> before = _assigned;
-        _assigned = Assignment.ComputeLeased(view);
-        _leases = [.. view.Leases.Where(l => l.Replicas is null)];
-        History.Observe(view, _assigned);
-        (_applied, _appliedAt) = (view, clock.GetTimestamp());
-        if (_assigned.Any(a => before.TryGetValue(a.Key, out ClusterNode? node) && node.Incarnation != a.Value.Incarnation))
+        else
         {
-            _assignedAt = _appliedAt;
+            Dictionary<TopicPartition, ClusterNode> before = _assignment.Leased;
+            _assignment = new Assignment(view);
+            Review(view, view.Leases.Select(row => row.Partition));
+            History.Observe(view, _assignment.Leased);
+            _appliedAt = clock.GetTimestamp();
+            hasMoved = _assignment.Leased.Any(a => before.TryGetValue(a.Key, out ClusterNode? node) && node.Incarnation != a.Value.Incarnation);
         }
+        _applied = view;
+        _assignedAt = hasMoved ? _appliedAt : _assignedAt;
     }
 
-    private bool IsAssigned(TopicPartition partition, Guid me) => _assigned.TryGetValue(partition, out ClusterNode? node) && node.Incarnation == me;
+    // Decides again which leases are unsettled: of those that were, and of some whose rows, assignments or writers have changed.
+    private void Review(ClusterView view, IEnumerable<TopicPartition> changed)
+    {
+        ImmutableDictionary<TopicPartition, ClusterNode?>.Builder unsettled = _unsettled.ToBuilder();
+        foreach (TopicPartition partition in _unsettled.Keys.Concat(changed))
+        {
+            if (view.FindLease(partition) is { Replicas: null } row && !IsSettled(row))
+            {
+                unsettled[partition] = AssignedTo(partition);
+            }
+            else
+            {
+                unsettled.Remove(partition);
+            }
+        }
+        _unsettled = unsettled.ToImmutable();
+    }
+
+    // The assigned process holds the lease, and this process has a writer exactly if it is that one.
+    private bool IsSettled(Lease row) => AssignedTo(row.Partition) is { } node && row.Holder == node.Incarnation
+        && (row.Holder == leadership.Incarnation ? FindOpen(row.Partition)?.Epoch >= row.Epoch : FindOpen(row.Partition) is null);
+
+    private ClusterNode? AssignedTo(TopicPartition partition) => _assignment.Leased.GetValueOrDefault(partition);
+
+    private bool IsAssigned(TopicPartition partition, Guid me) => AssignedTo(partition)?.Incarnation == me;
 
     private bool IsDue(ClusterView view, Lease lease, Guid me)
     {

@@ -35,7 +35,10 @@ public sealed class ReplicaSetText : JsonConverter<ReplicaSet>
     public static ReplicaSet Parse(string text)
     {
         Numbers numbers = new(text);
-        return numbers.Next() != Version ? throw Unreadable() : new ReplicaSet(numbers.Keys(), numbers.Keys())
+        (ReplicaKey[] founders, ReplicaKey[] wanted) = numbers.Next() == Version ? (numbers.Keys(), numbers.Keys()) : throw Unreadable();
+
+        // Every server keeps each partition's set, and most partitions never move.
+        return new ReplicaSet(founders, wanted.AsSpan().SequenceEqual(founders) ? founders : wanted)
         {
             Leaving = numbers.Keys(),
             Previous = numbers.Holders(),

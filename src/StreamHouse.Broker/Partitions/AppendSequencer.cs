@@ -137,6 +137,9 @@ internal sealed partial class AppendSequencer(
         return first;
     }
 
+    /// <summary>Frees the room that a burst of batches has left.</summary>
+    public void Trim() => _inFlight.TrimExcess();
+
     /// <summary>Completes a batch that has become durable.</summary>
     /// <returns>False if the batch was already given up.</returns>
     public bool TryComplete(PendingAppend append)

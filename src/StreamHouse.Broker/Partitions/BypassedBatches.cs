@@ -7,7 +7,7 @@ namespace StreamHouse.Broker.Partitions;
 internal sealed class BypassedBatches(
     PartitionWriter partition, Lock partitionLock, PartitionLog log, PartitionProducers producers, PartitionServices services)
 {
-    private readonly Queue<PendingAppend> _batches = new();
+    private Queue<PendingAppend>? _batches;
 
     /// <summary>The end of the newest batch that has ever taken the bypass. Everything below it may be uploaded before it is durable.</summary>
     public long End { get; private set; }
@@ -19,11 +19,11 @@ internal sealed class BypassedBatches(
     public bool TryAdd(PendingAppend append)
     {
         // A batch must follow the waiting ones. After a crash, the log would otherwise have a gap that no object fills.
-        if (_batches.Count == 0 && !TryEnter(append))
+        if (_batches is not { Count: > 0 } && !TryEnter(append))
         {
             return false;
         }
-        _batches.Enqueue(append);
+        (_batches ??= new()).Enqueue(append);
         End = append.EndOffset;
         append.IsCountedForUpload = true;
         partition.ReadyForUpload(partition, append.Batch.Length);
@@ -48,12 +48,12 @@ internal sealed class BypassedBatches(
     public long RemoveBelow(long endOffset)
     {
         long bytes = 0;
-        while (_batches.TryPeek(out PendingAppend? append) && append.EndOffset <= endOffset)
+        while (_batches is not null && _batches.TryPeek(out PendingAppend? append) && append.EndOffset <= endOffset)
         {
             bytes += append.Batch.Length;
             services.NodeLog.Cancel(_batches.Dequeue().Batch.Length);
         }
-        if (bytes > 0 && _batches.Count == 0)
+        if (bytes > 0 && _batches!.Count == 0)
         {
             services.Bypass.Leave(this);
         }
@@ -65,7 +65,7 @@ internal sealed class BypassedBatches(
     {
         lock (partitionLock)
         {
-            while (_batches.TryDequeue(out PendingAppend? append))
+            while (_batches is not null && _batches.TryDequeue(out PendingAppend? append))
             {
                 services.NodeLog.Append(append);
             }

@@ -99,6 +99,7 @@ internal sealed class HotTail(TailMemory memory)
         {
             _ring = [];
             _head = 0;
+            _retained.TrimExcess();
         }
     }
 
@@ -125,7 +126,7 @@ internal sealed class HotTail(TailMemory memory)
 
     private void Grow()
     {
-        TailBatch[] larger = new TailBatch[Math.Max(4, _ring.Length * 2)];
+        TailBatch[] larger = new TailBatch[Math.Max(1, _ring.Length * 2)];
         for (int i = 0; i < _count; i++)
         {
             larger[i] = At(i);

@@ -30,6 +30,8 @@ internal sealed class LedPartitions(
     // The groups of local partitions in the node log. A deletion must free them, even if a refused commit has just closed their writers.
     private readonly ConcurrentDictionary<TopicPartition, long> _logGroups = new();
 
+    private readonly ConcurrentQueue<TopicPartition> _closed = [];
+
     /// <summary>This process ceases to lead a partition. <see cref="Find"/> still returns it.</summary>
     public event Action<PartitionWriter>? Leaving;
 
@@ -53,6 +55,15 @@ internal sealed class LedPartitions(
 
     /// <summary>The writer of a partition. Null if this process does not lead it.</summary>
     public PartitionWriter? Find(TopicPartition partition) => _writers.GetValueOrDefault(partition);
+
+    /// <summary>Returns the partitions of <see cref="Unreplicated"/> that have closed since the last call. Their keeper may have to open them again.</summary>
+    public IEnumerable<TopicPartition> TakeClosed()
+    {
+        while (_closed.TryDequeue(out TopicPartition partition))
+        {
+            yield return partition;
+        }
+    }
 
     /// <summary>The state of a partition.</summary>
     public PartitionStatus Describe(TopicPartition partition) => Find(partition)?.Describe() ?? PartitionStatus.Offline(partition);
@@ -175,6 +186,21 @@ internal sealed class LedPartitions(
         }
     }
 
+    // All writers share one delegate.
+    private Action<PartitionWriter, bool> OnClosed => field ??= (writer, endsReads) =>
+    {
+        if (_unreplicated.ContainsKey(writer.Partition))
+        {
+            _closed.Enqueue(writer.Partition);
+        }
+        if (endsReads)
+        {
+            Leaving?.Invoke(writer);
+            _writers.TryRemove(new KeyValuePair<TopicPartition, PartitionWriter>(writer.Partition, writer));
+            _unreplicated.TryRemove(new KeyValuePair<TopicPartition, PartitionWriter>(writer.Partition, writer));
+        }
+    };
+
     private static IEnumerable<TopicPartition> PartitionsOf(TopicDescription topic) =>
         Enumerable.Range(0, topic.Partitions).Select(p => new TopicPartition(topic.Id, p));
 
@@ -203,12 +229,7 @@ internal sealed class LedPartitions(
         {
             ReadyForUpload = readyForUpload,
             ReadyForCommit = readyForCommit,
-            NoLongerLed = w =>
-            {
-                Leaving?.Invoke(w);
-                _writers.TryRemove(new KeyValuePair<TopicPartition, PartitionWriter>(w.Partition, w));
-                _unreplicated.TryRemove(new KeyValuePair<TopicPartition, PartitionWriter>(w.Partition, w));
-            },
+            Closed = OnClosed,
         };
         if (partition.Durability.UsesNodeLog)
         {

@@ -7,13 +7,13 @@ namespace StreamHouse.Broker.Partitions;
 /// </summary>
 internal sealed class OffsetWaiters
 {
-    private readonly List<(long Offset, TaskCompletionSource Done)> _waiting = [];
+    private List<(long Offset, TaskCompletionSource Done)>? _waiting;
 
     /// <summary>Returns a task that completes when the mark reaches <paramref name="offset"/>.</summary>
     public Task AddAsync(long offset, CancellationToken ct)
     {
         TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        _waiting.RemoveAll(static w => w.Done.Task.IsCompleted);
+        (_waiting ??= []).RemoveAll(static w => w.Done.Task.IsCompleted);
         _waiting.Add((offset, done));
         return ct.CanBeCanceled ? UntilCancelledAsync(done, ct) : done.Task;
     }
@@ -21,9 +21,9 @@ internal sealed class OffsetWaiters
     /// <summary>Completes the waits for offsets up to <paramref name="mark"/>.</summary>
     public void OnReached(long mark)
     {
-        for (int i = _waiting.Count - 1; i >= 0; i--)
+        for (int i = (_waiting?.Count ?? 0) - 1; i >= 0; i--)
         {
-            if (_waiting[i].Offset <= mark || _waiting[i].Done.Task.IsCompleted)
+            if (_waiting![i].Offset <= mark || _waiting[i].Done.Task.IsCompleted)
             {
                 _waiting[i].Done.TrySetResult();
                 _waiting.RemoveAt(i);
@@ -34,11 +34,11 @@ internal sealed class OffsetWaiters
     /// <summary>Fails all waits, because the partition is closed.</summary>
     public void FailAll(BrokerErrorCode error, string message)
     {
-        foreach ((_, TaskCompletionSource done) in _waiting)
+        foreach ((_, TaskCompletionSource done) in _waiting ?? [])
         {
             done.TrySetException(new BrokerException(error, message));
         }
-        _waiting.Clear();
+        _waiting = null;
     }
 
     private static async Task UntilCancelledAsync(TaskCompletionSource done, CancellationToken ct)

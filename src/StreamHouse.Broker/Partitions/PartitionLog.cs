@@ -4,6 +4,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Partitions;
@@ -19,7 +20,12 @@ namespace StreamHouse.Broker.Partitions;
 /// </remarks>
 internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, FailureLatch latch)
 {
-    private readonly HashSet<FetchWaiter> _waiters = [];
+    // Partitions that no fetch has waited for share this set, which stays empty.
+    private static readonly HashSet<FetchWaiter> NoWaiters = [];
+
+    private readonly TopicPartition _partition = lease.Partition;
+    private readonly long _epoch = lease.Epoch;
+    private HashSet<FetchWaiter> _waiters = NoWaiters;
 
     /// <summary>Batches in memory.</summary>
     public HotTail Tail { get; } = new(memory);
@@ -31,7 +37,7 @@ internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, F
     public long? FirstOpenOffset => Transactions.FirstOpenBelow(HighWatermark);
 
     /// <summary>The end of the manifest when the lease was taken.</summary>
-    public long OpenedAtOffset => lease.EndOffset;
+    public long OpenedAtOffset { get; } = lease.EndOffset;
 
     /// <summary>First readable offset.</summary>
     public long Start { get; private set; } = lease.LogStartOffset;
@@ -61,7 +67,7 @@ internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, F
     public void Add(in TailBatch batch)
     {
         Invariant.Check(batch.BaseOffset == End && batch.Count > 0, "Batches have no gaps, and each offset belongs to one of them.", latch);
-        Invariant.Check(batch.Epoch <= lease.Epoch, "No batch is from a later epoch than the lease.", latch);
+        Invariant.Check(batch.Epoch <= _epoch, "No batch is from a later epoch than the lease.", latch);
         Tail.Add(batch);
         RecordBatchView view = new(batch.Slice.Span);
         if (view.IsTransactional)
@@ -211,7 +217,7 @@ internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, F
     }
 
     /// <summary>The marks now.</summary>
-    public LogMarks Marks => new(lease.Partition, lease.Epoch, Start, HighWatermark, End)
+    public LogMarks Marks => new(_partition, _epoch, Start, HighWatermark, End)
     {
         FirstOpen = FirstOpenOffset, AbortedEnd = Transactions.AbortedEndOffset,
     };
@@ -235,6 +241,7 @@ internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, F
         {
             return false;
         }
+        _waiters = _waiters == NoWaiters ? [] : _waiters;
         _waiters.Add(waiter);
         return true;
     }

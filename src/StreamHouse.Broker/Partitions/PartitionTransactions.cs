@@ -13,11 +13,16 @@ internal sealed class PartitionTransactions
     /// <summary>This many aborted transactions stay in memory after their upload, so that readers near the end need not ask the metadata.</summary>
     public const int TieredAbortedMax = 256;
 
-    private readonly Dictionary<long, OpenTransaction> _open = [];
+    // Most partitions never have a transaction. Until their first one they share these collections, which stay empty.
+    private static readonly Dictionary<long, OpenTransaction> NoneOpen = [];
+    private static readonly List<Ended> NoneEnded = [];
+    private static readonly List<AbortedTransaction> NoneAborted = [];
+
+    private Dictionary<long, OpenTransaction> _open = NoneOpen;
 
     // Transactions whose markers are not in objects yet, in the order of the markers. The first _visible markers are below the high watermark.
-    private readonly List<Ended> _ended = [];
-    private readonly List<AbortedTransaction> _aborted = [];
+    private List<Ended> _ended = NoneEnded;
+    private List<AbortedTransaction> _aborted = NoneAborted;
     private int _visible;
 
     // The first offset of the oldest transaction without a visible marker.
@@ -108,8 +113,11 @@ internal sealed class PartitionTransactions
         {
             tiered++;
         }
-        _ended.RemoveRange(0, tiered);
-        _visible -= tiered;
+        if (tiered > 0)
+        {
+            _ended.RemoveRange(0, tiered);
+            _visible -= tiered;
+        }
         int dropped = FirstAbortedFrom(endOffset) - TieredAbortedMax;
         if (dropped > 0)
         {
@@ -134,6 +142,10 @@ internal sealed class PartitionTransactions
 
     private void Open(OpenTransaction transaction)
     {
+        if (_open == NoneOpen)
+        {
+            (_open, _ended, _aborted) = ([], [], []);
+        }
         if (_open.TryAdd(transaction.ProducerId, transaction))
         {
             _firstOpen = Math.Min(_firstOpen, transaction.FirstOffset);

@@ -105,10 +105,7 @@ internal sealed partial class PartitionWriter
                 _log.Tail.Clear();
             }
         }
-        if (EndsReads(error))
-        {
-            NoLongerLed(this);
-        }
+        Closed(this, EndsReads(error));
         // These batches have been sequenced. Their commit may have succeeded, or the next start may find them in the node log.
         AppendResult unknown = error == BrokerErrorCode.UnknownTopic
             ? refusal : AppendResult.Refused(BrokerErrorCode.TimedOut, $"The batch may or may not be stored. {message}");

@@ -72,6 +72,7 @@ internal sealed partial class PartitionWriter
         {
             _producers.ForgetIdle(expiredBeforeMs);
             _sealedProducers.ForgetIdle(expiredBeforeMs);
+            _sequencer.Trim();
             return _producers.Count;
         }
     }

@@ -121,8 +121,8 @@ internal sealed partial class PartitionWriter : IReadablePartition
     /// <summary>Called with the number of bytes that have become ready for upload. Must be short.</summary>
     public required Action<PartitionWriter, int> ReadyForUpload { get; init; }
 
-    /// <summary>Called when this process no longer leads the partition. Must be short.</summary>
-    public required Action<PartitionWriter> NoLongerLed { get; init; }
+    /// <summary>Called when the writer closes, with true if this process no longer leads the partition. Must be short.</summary>
+    public required Action<PartitionWriter, bool> Closed { get; init; }
 
     /// <summary>Whether clients do not know the topic.</summary>
     public bool IsHidden { get; }

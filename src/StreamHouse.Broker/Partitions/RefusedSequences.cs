@@ -26,12 +26,15 @@ internal sealed class RefusedSequences(int producersMax, TimeProvider clock)
     private static readonly TimeSpan ResentWithin = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<long, Refused> _lowest = [];
-    private readonly Queue<(long ProducerId, long Since)> _byTime = new();
     private int _count;
 
     /// <summary>Whether nothing is remembered. Then appends need no lock.</summary>
     public bool IsEmpty => Volatile.Read(ref _count) == 0;
+
+    // Most partitions never refuse a batch, so these are created at the first use.
+    private Dictionary<long, Refused> Lowest => field ??= [];
+
+    private Queue<(long ProducerId, long Since)> ByTime => field ??= new();
 
     /// <summary>Remembers a refused batch if its producer is idempotent. The batch may be invalid.</summary>
     public void Add(ReadOnlySpan<byte> batch, in AppendResult refusal)
@@ -58,8 +61,8 @@ internal sealed class RefusedSequences(int producersMax, TimeProvider clock)
             {
                 return;
             }
-            _lowest[stamp.ProducerId] = merged;
-            _byTime.Enqueue((stamp.ProducerId, refused.Since));
+            Lowest[stamp.ProducerId] = merged;
+            ByTime.Enqueue((stamp.ProducerId, refused.Since));
             DropOld();
         }
     }
@@ -85,8 +88,8 @@ internal sealed class RefusedSequences(int producersMax, TimeProvider clock)
             {
                 return IsBehind(known.Sequence, stamp.FirstSequence) ? new RefusedBatch(known.Sequence, known.Refusal) : null;
             }
-            _lowest.Remove(stamp.ProducerId);
-            Volatile.Write(ref _count, _lowest.Count);
+            Lowest.Remove(stamp.ProducerId);
+            Volatile.Write(ref _count, Lowest.Count);
             return null;
         }
     }
@@ -100,14 +103,14 @@ internal sealed class RefusedSequences(int producersMax, TimeProvider clock)
         }
         lock (_lock)
         {
-            return _lowest.Values.Any(refused => refused.Refusal.Error.IsRetriable() && clock.GetElapsedTime(refused.Since) < ResentWithin);
+            return Lowest.Values.Any(refused => refused.Refusal.Error.IsRetriable() && clock.GetElapsedTime(refused.Since) < ResentWithin);
         }
     }
 
     // Returns what is remembered of a producer, without what is over.
     private Refused? Recall(long producerId)
     {
-        Refused? known = _lowest.GetValueOrDefault(producerId);
+        Refused? known = Lowest.GetValueOrDefault(producerId);
         while (known is not null && IsOver(known.Since))
         {
             known = known.Later;
@@ -133,19 +136,19 @@ internal sealed class RefusedSequences(int producersMax, TimeProvider clock)
 
     private void DropOld()
     {
-        while (_byTime.TryPeek(out (long ProducerId, long Since) oldest) && (IsOver(oldest.Since) || _byTime.Count > producersMax))
+        while (ByTime.TryPeek(out (long ProducerId, long Since) oldest) && (IsOver(oldest.Since) || ByTime.Count > producersMax))
         {
-            _byTime.Dequeue();
-            if (_lowest.TryGetValue(oldest.ProducerId, out Refused? known) && known.Since == oldest.Since)
+            ByTime.Dequeue();
+            if (Lowest.TryGetValue(oldest.ProducerId, out Refused? known) && known.Since == oldest.Since)
             {
-                _lowest.Remove(oldest.ProducerId);
+                Lowest.Remove(oldest.ProducerId);
                 if (known.Later is { } later)
                 {
-                    _lowest.Add(oldest.ProducerId, later);
+                    Lowest.Add(oldest.ProducerId, later);
                 }
             }
         }
-        Volatile.Write(ref _count, _lowest.Count);
+        Volatile.Write(ref _count, Lowest.Count);
     }
 
     private bool IsOver(long since) => clock.GetElapsedTime(since) >= KeptFor;

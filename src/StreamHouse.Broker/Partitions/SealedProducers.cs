@@ -93,6 +93,7 @@ internal sealed class SealedProducers(TailOptions options)
         {
             olderSlices[i] = _chain[i].BaseOffset;
         }
+        _chain.Capacity = Math.Max(_chain.Capacity, links + 1);
         _chain.Add(new Link(range.Base, range.End, snapshot.Producers.Count));
         return new SealedState(snapshot, olderSlices);
     }

@@ -57,14 +57,17 @@ internal sealed class ProducerTable(int producersMax)
     private const int SparseShare = 4;
     private const int SmallCount = 16;
 
-    private readonly Dictionary<long, LinkedListNode<ProducerHistory>> _producers = [];
+    // Up to this many producers are found by a walk. Each partition has three tables, and most have few producers.
+    private const int UnindexedMax = 2;
+
     private readonly LinkedList<ProducerHistory> _longestInactiveFirst = [];
+    private Dictionary<long, LinkedListNode<ProducerHistory>>? _producers;
 
     /// <summary>Number of remembered producers.</summary>
-    public int Count => _producers.Count;
+    public int Count => _longestInactiveFirst.Count;
 
     /// <summary>Whether a producer is remembered.</summary>
-    public bool Contains(long producerId) => _producers.ContainsKey(producerId);
+    public bool Contains(long producerId) => Find(producerId) is not null;
 
     /// <summary>Compares a batch with the producer's earlier ones.</summary>
     /// <param name="stamp">The batch's stamp.</param>
@@ -72,7 +75,7 @@ internal sealed class ProducerTable(int producersMax)
     public SequenceCheck Check(in ProducerStamp stamp, out long originalOffset)
     {
         originalOffset = -1;
-        if (!_producers.TryGetValue(stamp.ProducerId, out LinkedListNode<ProducerHistory>? node))
+        if (Find(stamp.ProducerId) is not { } node)
         {
             return SequenceCheck.Unknown;
         }
@@ -101,8 +104,7 @@ internal sealed class ProducerTable(int producersMax)
     }
 
     /// <summary>Whether the marker of a producer's transaction is in the log.</summary>
-    public bool HasEnded(long producerId, int number) =>
-        _producers.TryGetValue(producerId, out LinkedListNode<ProducerHistory>? node) && number <= node.Value.Marker?.Number;
+    public bool HasEnded(long producerId, int number) => number <= Find(producerId)?.Value.Marker?.Number;
 
     /// <summary>Adds a batch that <see cref="Check"/> accepted, or that was found in the log.</summary>
     /// <param name="stamp">The batch's stamp.</param>
@@ -110,24 +112,23 @@ internal sealed class ProducerTable(int producersMax)
     /// <param name="nowMs">The time of the append in ms since 1970. Expiry counts from it.</param>
     public void Note(in ProducerStamp stamp, long baseOffset, long nowMs)
     {
-        if (!_producers.TryGetValue(stamp.ProducerId, out LinkedListNode<ProducerHistory>? node))
+        if (Find(stamp.ProducerId) is not { } node)
         {
-            if (_producers.Count >= producersMax)
+            if (Count >= producersMax)
             {
                 ForgetLongestInactive();
             }
-            node = new LinkedListNode<ProducerHistory>(new ProducerHistory(stamp.ProducerId, stamp.Epoch));
-            _producers.Add(stamp.ProducerId, node);
+            node = Add(new ProducerHistory(stamp.ProducerId, stamp.Epoch));
         }
         else
         {
             _longestInactiveFirst.Remove(node);
+            _longestInactiveFirst.AddLast(node);
             if (stamp.MarkerNumber is null ? stamp.Epoch != node.Value.Epoch : stamp.Epoch > node.Value.Epoch)
             {
                 node.Value = new ProducerHistory(stamp.ProducerId, stamp.Epoch) { Marker = node.Value.Marker };
             }
         }
-        _longestInactiveFirst.AddLast(node);
         if (stamp.MarkerNumber is { } number)
         {
             node.Value.Marker = new WrittenMarker(number, baseOffset, nowMs);
@@ -144,7 +145,7 @@ internal sealed class ProducerTable(int producersMax)
         ProducerTable copy = new(producersMax);
         foreach (ProducerHistory producer in _longestInactiveFirst)
         {
-            copy._producers.Add(producer.Id, copy._longestInactiveFirst.AddLast(producer.Copy()));
+            copy.Add(producer.Copy());
         }
         return copy;
     }
@@ -157,7 +158,7 @@ internal sealed class ProducerTable(int producersMax)
     {
         foreach (ProducerEntry entry in snapshot.Producers.OrderBy(p => Math.Max(p.Batches is [.., var last] ? last.BaseOffset : -1, p.Marker?.Offset ?? -1)))
         {
-            long known = _producers.TryGetValue(entry.ProducerId, out LinkedListNode<ProducerHistory>? node) ? node.Value.LastOffset : -1;
+            long known = Find(entry.ProducerId)?.Value.LastOffset ?? -1;
             foreach (ProducedBatch batch in entry.Batches)
             {
                 if (batch.BaseOffset > known)
@@ -178,7 +179,7 @@ internal sealed class ProducerTable(int producersMax)
     /// <param name="isPartial">Whether the table lacks the state of the slices before it, because that could not be read.</param>
     public ProducerSnapshot Snapshot(long expiredBeforeMs, bool isPartial = false)
     {
-        List<ProducerEntry> entries = new(_producers.Count);
+        List<ProducerEntry> entries = new(Count);
         LinkedListNode<ProducerHistory>? next = _longestInactiveFirst.First;
         while (next is { } node)
         {
@@ -238,9 +239,42 @@ internal sealed class ProducerTable(int producersMax)
         return new ProducerSnapshot(entries, isPartial: true);
     }
 
+    private LinkedListNode<ProducerHistory>? Find(long producerId)
+    {
+        if (_producers is not null)
+        {
+            return _producers.TryGetValue(producerId, out LinkedListNode<ProducerHistory>? found) ? found : null;
+        }
+        LinkedListNode<ProducerHistory>? node = _longestInactiveFirst.Last;
+        while (node is not null && node.Value.Id != producerId)
+        {
+            node = node.Previous;
+        }
+        return node;
+    }
+
+    private LinkedListNode<ProducerHistory> Add(ProducerHistory producer)
+    {
+        if (_producers is null && Count >= UnindexedMax)
+        {
+            _producers = [];
+            for (LinkedListNode<ProducerHistory>? known = _longestInactiveFirst.First; known is not null; known = known.Next)
+            {
+                _producers.Add(known.Value.Id, known);
+            }
+        }
+        LinkedListNode<ProducerHistory> node = _longestInactiveFirst.AddLast(producer);
+        _producers?.Add(producer.Id, node);
+        return node;
+    }
+
     private void FreeUnused()
     {
-        if (_producers.Capacity > SparseShare * Math.Max(Count, SmallCount))
+        if (Count <= UnindexedMax)
+        {
+            _producers = null;
+        }
+        else if (_producers?.Capacity > SparseShare * Math.Max(Count, SmallCount))
         {
             _producers.TrimExcess();
         }
@@ -250,7 +284,7 @@ internal sealed class ProducerTable(int producersMax)
 
     private void Forget(LinkedListNode<ProducerHistory> node)
     {
-        _producers.Remove(node.Value.Id);
+        _producers?.Remove(node.Value.Id);
         _longestInactiveFirst.Remove(node);
     }
 

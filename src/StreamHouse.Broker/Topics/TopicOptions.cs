@@ -17,7 +17,7 @@ public sealed record TopicOptions
     [Range(1, 100_000)]
     public int PartitionsPerTopicMax { get; init; } = 20_000;
 
-    /// <summary>Maximum number of partitions of all topics. Each costs about 9 KiB of memory in a node of a cluster. 1 to 1,000,000.</summary>
+    /// <summary>Maximum number of partitions of all topics. An idle one takes at most 8 KiB of a node of a cluster. 1 to 1,000,000.</summary>
     [Range(1, 1_000_000)]
     public int PartitionsMax { get; init; } = 100_000;
 }

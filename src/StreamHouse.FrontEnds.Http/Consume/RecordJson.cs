@@ -20,8 +20,8 @@ internal static class RecordJson
     // To escape a text at once, the writer would rent six times its size.
     private const int PieceBytes = 64 << 10;
 
-    // Escapes and headers make JSON several times larger than its record. This is twice the default limit of a decompressed batch, or more.
-    private static readonly long RecordBytesMax = ProcessMemory.Bytes / 12;
+    // Escapes and headers make JSON several times larger than its record.
+    private static readonly long RecordBytesMax = MemoryBudget.RecordJson.Limit;
 
     /// <summary>Leaves non-ASCII letters unescaped. That is safe because responses are never embedded in HTML.</summary>
     public static JsonWriterOptions Options { get; } = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
@@ -107,7 +107,7 @@ internal static class RecordJson
         {
             throw new BrokerException(
                 BrokerErrorCode.BatchTooLarge,
-                $"As JSON, a record has more than {RecordBytesMax} bytes, a twelfth of the server's memory. Use encoding=base64, gRPC or Kafka.");
+                $"As JSON, a record has more than {RecordBytesMax} bytes, which is the limit for this server's memory. Use encoding=base64, gRPC or Kafka.");
         }
     }
 

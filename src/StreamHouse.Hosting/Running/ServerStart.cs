@@ -303,7 +303,8 @@ internal sealed class ServerStart(Surroundings host)
     private ConnectionLimits FitConnections()
     {
         int web = host.Options.ConnectionsMax;
-        ConnectionLimits configured = new(web, web, host.Settings.Get<KafkaOptions>().ConnectionsMax);
+        int grpc = ProcessMemory.Bytes < MemoryBudget.UsualBytes ? (int)Math.Min(web, MemoryBudget.GrpcConnections.Limit) : web;
+        ConnectionLimits configured = new(grpc, web, host.Settings.Get<KafkaOptions>().ConnectionsMax);
         var files = FileLimit.ForThisSystem(host.Options.Platform);
         long descriptors = files.Max;
         ConnectionLimits fitting = configured.Fit(descriptors, files.Open);

@@ -13,8 +13,8 @@ internal static class HolderDefaults
     {
         "Quorum:ReplaceAfter" => bound.OfType<ClusterOptions>().Single().ReplaceAfter,
         "Quorum:FactorDefault" when bound.OfType<ServerOptions>().Single().IsCluster && bound.OfType<ClusterOptions>().Single().Voters == 5 => 5,
-        "Tail:RetainedBytesMax" when Holds(bound) => MemoryShares.DefaultOf(setting, memoryBytes / 4),
-        "Kafka:RequestsBytesMax" when Holds(bound) => MemoryShares.DefaultOf(setting, memoryBytes / 2),
+        "Tail:RetainedBytesMax" when Holds(bound) => MemoryShares.PartOf(setting, memoryBytes, 4),
+        "Kafka:RequestsBytesMax" when Holds(bound) => MemoryShares.PartOf(setting, memoryBytes, 2),
         "LocalUploads:FlushBytes" when Holds(bound) => 8 << 20,
         _ => null,
     };

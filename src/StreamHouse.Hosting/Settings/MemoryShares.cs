@@ -1,37 +1,20 @@
-using System.Globalization;
 using StreamHouse.Services.Budgets;
 using StreamHouse.Services.Settings;
 
 namespace StreamHouse.Hosting.Settings;
 
-/// <summary>
-/// Derives the memory limits of the server's parts from <c>MemoryBytesMax</c>. The documented defaults of the parts belong to 512 MiB. With another
-/// limit, they grow and shrink in proportion. The limits of what clients create lie beside that memory, and shrink only in a small process.
-/// </summary>
+/// <summary>Turns the <see cref="MemoryBudget"/> into the defaults of settings. <c>MemoryBytesMax</c> scales the shares for traffic.</summary>
 internal static class MemoryShares
 {
     private const long UsualBytes = 512L << 20;
 
-    private static readonly HashSet<string> Keys = new(StringComparer.Ordinal)
-    {
-        "Kafka:RequestsBytesMax", "Kafka:FetchesBytesMax", "Http:BodiesBytesMax", "Broker:PooledBytesMax", "Groups:MemoryBytesMax",
-        "Tail:UntieredBytesMax", "Tail:RetainedBytesMax", "Tail:WaitingBytesMax", "SegmentCache:BytesMax", "SegmentCache:TableBytesMax",
-        "Merging:MemoryBytesMax", "Compaction:KeyMapBytesMax", "Grpc:BuffersBytesMax", "Grpc:RequestsBytesMax", "Quorum:UntieredBytesMax",
-    };
+    private static readonly Dictionary<string, MemoryShare> BySetting = MemoryBudget.Shares.ToDictionary(share => share.Name, StringComparer.Ordinal);
 
-    // The bytes of the process's memory that each unit of a limit needs. Only what is new is checked, so a store that is past a limit still opens.
-    private static readonly Dictionary<string, int> Demands = new(StringComparer.Ordinal)
-    {
-        ["Broker:DecompressedBatchBytesMax"] = 24,
-        ["Queues:StateBytesMax"] = 8,
-        ["Regions:StateBytesMax"] = 8,
-        ["Registry:BytesMax"] = 16,
-        ["Tail:ProducersMax"] = 16 << 10,
-        ["Topics:PartitionsMax"] = 32 << 10,
-    };
+    /// <summary>The value of <c>MemoryBytesMax</c> that leaves the budget as it is: half of the memory available to .NET, but at most 512 MiB.</summary>
+    public static long AutomaticBytes => AutomaticBytesOf(ProcessMemory.Bytes);
 
-    /// <summary>The limit without a setting: half of the memory available to .NET, which is 3/4 of a container's limit. At most 512 MiB.</summary>
-    public static long AutomaticBytes => Math.Min(UsualBytes, ProcessMemory.Bytes / 2);
+    /// <summary>Does the same for a process in which .NET may use <paramref name="processBytes"/>.</summary>
+    public static long AutomaticBytesOf(long processBytes) => Math.Min(UsualBytes, processBytes / 2);
 
     /// <summary>Returns the default of a memory limit in a process with <paramref name="memoryBytes"/>. Null for other settings.</summary>
     public static long? DefaultOf(Setting setting, long memoryBytes) => DefaultOf(setting, memoryBytes, ProcessMemory.Bytes);
@@ -39,13 +22,17 @@ internal static class MemoryShares
     /// <summary>Does the same for a process in which .NET may use <paramref name="processBytes"/>.</summary>
     public static long? DefaultOf(Setting setting, long memoryBytes, long processBytes)
     {
-        if (!Demands.TryGetValue(setting.Key, out int demand) && !Keys.Contains(setting.Key))
+        if (!BySetting.TryGetValue(setting.Key, out MemoryShare? share))
         {
             return null;
         }
-        long usual = long.Parse(setting.DefaultText, CultureInfo.InvariantCulture);
+        long limit = MemoryBudget.LimitOf(share, processBytes);
+        long scaled = share.IsForTraffic ? (long)(limit * ((double)memoryBytes / AutomaticBytesOf(processBytes))) : limit;
         (long minimum, long maximum) = setting.Limits;
-        long share = demand > 0 ? Math.Min(usual, processBytes / demand) : (long)(usual * (double)memoryBytes / UsualBytes);
-        return Math.Clamp(share, minimum, maximum);
+        return Math.Clamp(Math.Max(scaled, Math.Min(limit, share.Floor)), minimum, maximum);
     }
+
+    /// <summary>Returns the default, but at most a part of what a large process with the same <paramref name="memoryBytes"/> would get.</summary>
+    public static long PartOf(Setting setting, long memoryBytes, int parts) =>
+        Math.Min(DefaultOf(setting, memoryBytes)!.Value, DefaultOf(setting, memoryBytes / parts, MemoryBudget.UsualBytes)!.Value);
 }

@@ -47,7 +47,7 @@ internal sealed class FilePins
     private sealed class Pin
     {
         // The live entries of the group, as one range of indexes for each file.
-        private readonly List<(long First, long Last, long File)> _ranges = [];
+        private readonly List<(long First, long Last, long File)> _ranges = new(capacity: 1);
 
         public long File { get; private set; }
 
@@ -70,6 +70,7 @@ internal sealed class FilePins
         public void Compact(long index, long file)
         {
             _ranges.RemoveAll(range => range.Last <= index);
+            _ranges.TrimExcess();
             File = _ranges.Count == 0 ? file : _ranges[0].File;
         }
     }

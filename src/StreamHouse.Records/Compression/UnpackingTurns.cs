@@ -13,7 +13,8 @@ internal sealed class UnpackingTurns(int count, TimeSpan patience)
     /// <summary>A batch of up to this size needs no turn. An event loop decompresses no more, so it never waits.</summary>
     public const int FreeBytes = 2 << 20;
 
-    private const long MemoryBytesOfTurn = 512L << 20;
+    // The server's MemoryBudget has a share for the arrays of these turns.
+    private const long MemoryBytesOfTurn = 2L << 30;
 
     private readonly object _gate = new();
     private readonly Stack<WeakReference<byte[]>> _arrays = [];
@@ -21,9 +22,8 @@ internal sealed class UnpackingTurns(int count, TimeSpan patience)
     private long _begun;
     private int _running;
 
-    /// <summary>The turns of all servers in this process: one for each 512 MiB that the runtime may use.</summary>
-    public static UnpackingTurns OfProcess { get; } =
-        new((int)Math.Max(1, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / MemoryBytesOfTurn), TimeSpan.FromSeconds(5));
+    /// <summary>The turns of all servers in this process.</summary>
+    public static UnpackingTurns OfProcess { get; } = new(CountIn(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes), TimeSpan.FromSeconds(5));
 
     /// <summary>The readers that have a turn.</summary>
     public int Running => Volatile.Read(ref _running);
@@ -39,6 +39,9 @@ internal sealed class UnpackingTurns(int count, TimeSpan patience)
             }
         }
     }
+
+    /// <summary>Returns the turns of a process: one for each 2 GiB that the runtime may use.</summary>
+    public static int CountIn(long processBytes) => (int)Math.Max(1, processBytes / MemoryBytesOfTurn);
 
     /// <summary>Waits for a turn. Returns the array of an earlier turn, or an empty one if the garbage collector has freed that.</summary>
     public byte[] Begin()

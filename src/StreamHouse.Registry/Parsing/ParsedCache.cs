@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using StreamHouse.Registry.Catalogs;
 using StreamHouse.Schemas.Model;
+using StreamHouse.Services.Budgets;
 
 namespace StreamHouse.Registry.Parsing;
 
@@ -13,7 +14,7 @@ internal sealed record CachedSchema(ParsedSchema Parsed, long Cost, long CostWit
 /// <summary>Keeps the recently used schemas parsed, in bounded memory. Thread-safe.</summary>
 internal sealed class ParsedCache
 {
-    private const long RecentCostMax = 64L << 20;
+    private static readonly long RecentCostMax = MemoryBudget.ParsedSchemas.Limit;
 
     private readonly Lock _gate = new();
 

@@ -2,6 +2,7 @@ using StreamHouse.Registry.Catalogs;
 using StreamHouse.Schemas.Avro;
 using StreamHouse.Schemas.Model;
 using StreamHouse.Schemas.Protobuf;
+using StreamHouse.Services.Budgets;
 
 namespace StreamHouse.Registry.Parsing;
 
@@ -13,9 +14,12 @@ internal sealed class SchemaParser : IDisposable
     private const int NameCharsMax = 1000;
 
     // Text says little about work: a short pattern unfolds, and each schema copies from those that it refers to.
-    private const long ReferencedCostMax = 128L << 20;
+    private static readonly long ReferencedCostMax = 2 * MemoryBudget.ParsedSchemas.Limit;
 
-    private readonly SemaphoreSlim _turns = new(Environment.ProcessorCount);
+    // What parsing the longest text takes.
+    private const long TurnBytes = 8L * SchemaLimits.TextCharsMax;
+
+    private readonly SemaphoreSlim _turns = new((int)Math.Clamp(ReferencedCostMax / TurnBytes, 1, Environment.ProcessorCount));
     private readonly ParsedCache _cache = new();
 
     /// <summary>Runs work that parses or compares schemas. The number of such runs is limited, and so is their memory.</summary>

@@ -38,6 +38,10 @@ internal static class SendBuffers
     /// The more connections are open, the less a new one gets. So few clients are never slowed, and the sum grows only with the logarithm of their
     /// number, until each gets the minimum.
     /// </summary>
-    public static int UnsentBytesOf(int open, long processBytes) =>
-        (int)Math.Clamp(processBytes / 64 / Math.Max(1, open), UnsentBytesMin, UnsentBytesMax);
+    public static int UnsentBytesOf(int open, long processBytes)
+    {
+        long spare = Math.Max(0, processBytes - MemoryBudget.UsualBytes);
+        long ofFirst = MemoryBudget.LimitOf(MemoryBudget.SendBuffers, processBytes) + (spare / 64);
+        return (int)Math.Clamp(ofFirst / Math.Max(1, open), UnsentBytesMin, UnsentBytesMax);
+    }
 }

@@ -16,6 +16,7 @@ public enum Workload
     Registry,
     Queues,
     Shares,
+    Unpacking,
     /// <summary>One forced order instead of random pauses. See <see cref="Workloads.WriterChange"/>.</summary>
     WriterChange,
 }

@@ -26,6 +26,7 @@ internal static class WorkloadProcess
                 Workload.Quorum => QuorumWorkload.RunAsync(folder, load),
                 Workload.Link => HostedServer.RunAsync(folder, server => LinkWorkload.RunAsync(server, load)),
                 Workload.Regions => RegionsWorkload.RunAsync(folder, load),
+                Workload.Unpacking => UnpackingWorkload.RunAsync(load),
                 Workload.DiskCache => DiskCacheWorkload.RunAsync(folder, load),
                 Workload.Splits => SplitWorkload.RunAsync(folder, load),
                 Workload.Queues => HostedServer.RunAsync(folder, server => new QueueWorkload(server).RunAsync(load)),

@@ -117,6 +117,45 @@ public sealed class AssignmentTests
         Assignment.Compute(ViewOf([topic], [nodes[0]], _ => "b")).Values.ShouldAllBe(n => n.AgentId == "a");
     }
 
+    [Fact]
+    public void Topics_that_come_one_by_one_get_the_assignment_of_release_0_6() => Check(sample =>
+    {
+        Func<int, string?> preferred = partition => partition == 40 ? "agent0" : null;
+        ClusterView view = ViewOf(sample.Topics, sample.Nodes, preferred);
+        Assignment assignment = new(ViewOf([], sample.Nodes));
+
+        foreach (TopicDescription topic in sample.Topics)
+        {
+            Dictionary<TopicPartition, ClusterNode> before = new(assignment.Leased);
+            HashSet<TopicPartition> moved = assignment.Add(view, [topic]);
+            moved.SetEquals(before.Where(a => assignment.Leased[a.Key] != a.Value).Select(a => a.Key)).ShouldBeTrue();
+        }
+
+        List<(TopicPartition, string)> expected = AgentsOf(AssignAsRelease06(sample.Topics, [.. sample.Nodes], preferred));
+        AgentsOf(assignment.Leased).SequenceEqual(expected).ShouldBeTrue();
+        AgentsOf(Assignment.Compute(view)).SequenceEqual(expected).ShouldBeTrue();
+    });
+
+    // The servers of a fleet must agree during an upgrade too.
+    private static Dictionary<TopicPartition, ClusterNode> AssignAsRelease06(TopicDescription[] topics, List<ClusterNode> nodes, Func<int, string?> preferred)
+    {
+        Room all = new(topics.Sum(t => t.Partitions), nodes);
+        Dictionary<TopicId, Room> rooms = topics.ToDictionary(t => t.Id, t => new Room(t.Partitions, nodes, slack: 0.25));
+        Dictionary<TopicPartition, ClusterNode> assigned = [];
+        foreach (TopicPartition partition in topics.SelectMany(t => Enumerable.Range(0, t.Partitions).Select(p => new TopicPartition(t.Id, p)))
+            .OrderBy(p => (preferred(p.Partition) is null, StableHash.Of(p))))
+        {
+            Room room = rooms[partition.Topic];
+            int best = Enumerable.Range(0, nodes.Count).MaxBy(n => (
+                nodes[n].AgentId == preferred(partition.Partition), all.Has(n) && room.Has(n), all.Has(n),
+                StableHash.Mix(StableHash.Of(partition) ^ StableHash.Of(nodes[n].AgentId))));
+            assigned[partition] = nodes[best];
+            all.Take(best, 1);
+            room.Take(best, 1);
+        }
+        return assigned;
+    }
+
     private static void Check(Action<(TopicDescription[] Topics, ClusterNode[] Nodes)> test) =>
         Prop.ForAll(Samples().ToArbitrary(), test).Check(PropertyCases.Config);
 

@@ -56,7 +56,7 @@ public sealed class ViewStepTests
             Changes() with { Nodes = [Nodes[0] with { IsDraining = true }, .. Nodes[1..]] },
             Changes() with { Nodes = [Nodes[0] with { Report = new(null, [Nodes[1].Incarnation]) }, .. Nodes[1..]] },
             Changes() with { Holders = [Holders[0] with { Address = "moved:1" }, .. Holders[1..]] },
-            Changes() with { Topics = [Topic with { Id = new(Guid.NewGuid()), Durability = Durability.Object }] },
+            Changes() with { Topics = [Topic with { Partitions = 21, Durability = Durability.Object }] },
             Changes() with { DeletedTopics = [Topic.Id] },
             Changes(Row(3, 2) with { GroupId = 99 }),
             Changes(Row(3, 1) with { PreferredAgent = "n2" }),

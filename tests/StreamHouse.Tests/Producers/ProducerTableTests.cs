@@ -92,9 +92,9 @@ public class ProducerTableTests
             table.Note(Stamp(i, 0, 0, 0), i, i);
         }
 
-        table.ForgetIdle(Producers - 1);
+        table.ForgetIdle(Producers - 5);
 
-        table.Count.ShouldBe(1);
+        table.Count.ShouldBe(5);
         var producers = (IDictionary)typeof(ProducerTable).GetField("_producers", BindingFlags.NonPublic | BindingFlags.Instance)!.GetValue(table)!;
         ((int)producers.GetType().GetProperty("Capacity")!.GetValue(producers)!).ShouldBeLessThan(100);
     }

@@ -2,15 +2,23 @@ using Microsoft.Data.Sqlite;
 using SQLitePCL;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Schemas;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Registry.Catalogs;
+using StreamHouse.Registry.Parsing;
+using StreamHouse.Schemas.Model;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.Groups;
+using StreamHouse.Tests.Leases;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Scale;
 
-/// <summary>One more topic or queue costs the same among ten times as many, for its server and for one that follows the metadata.</summary>
-public sealed class CreationCostTests
+/// <summary>One more of a kind costs the same among ten times as many, for its server and for one that follows the metadata.</summary>
+public sealed class CreationCostTests(ITestOutputHelper output)
 {
     private const int Few = 60;
     private const int Measured = 10;
@@ -25,15 +33,54 @@ public sealed class CreationCostTests
         await rig.Broker.Queues.CreateAsync($"g{number}", rig.Broker.Topics.Find("t")!.Id, Ct);
     });
 
-    private static void Compare(Func<EngineRig, int, Task> create) => OneThread.Simulate(async () =>
+    [Fact]
+    public void Groups() => Compare(static async (rig, number) =>
+    {
+        (IGroupCoordinator groups, string group) = (rig.Broker.Groups, $"g{number}");
+        JoinResult joined = await groups.JoinAsync(GroupRig.Request(instance: "one") with { Group = group, SessionTimeout = TimeSpan.FromMinutes(5) }, Ct);
+        MemberIdentity member = GroupRig.Identity(joined, "one");
+        await groups.SyncAsync(new SyncRequest { Group = group, Member = member, Assignments = [new(joined.MemberId, new byte[10])] }, Ct);
+        (await groups.CommitOffsetsAsync(group, member, [new(new(rig.Broker.Topics.Find("t")!.Id, 0), 0)], Ct)).ShouldBe([BrokerErrorCode.None]);
+    });
+
+    [Fact]
+    public void Schemas() => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync();
+        SchemaParser parser = new();
+        using CatalogKeeper keeper = new((ISchemaStore)rig.Store, new(), isShared: true, TimeProvider.System);
+        using CatalogKeeper follower = new((ISchemaStore)rig.Store, new(), isShared: true, TimeProvider.System);
+
+        await CompareAsync((SqlMetadataStore)rig.Store, async number =>
+        {
+            SchemaSource source = new(SchemaFormat.Avro, $$"""{"type":"record","name":"R{{number}}","fields":[{"name":"a","type":"int"}]}""", []);
+            await keeper.ChangeAsync(
+                (catalog, changes) => new Registry.Changes.Registration(catalog, $"s{number}", 0)
+                    .Register(changes, parser.Parse(catalog, source, normalize: false), default, new(parser, TimeProvider.System)),
+                Ct);
+            (await follower.ReadAsync()).Versions.Count.ShouldBe(number + 1);
+        });
+    });
+
+    [Fact]
+    public void Topics_of_a_fleet() => SharedRig.Run(rig => CompareAsync(
+        rig.Store, number => rig.Broker.TopicAdmin.CreateAsync($"app.t{number}", 4, Durability.Object, TopicConfig.Default, Ct)));
+
+    private void Compare(Func<EngineRig, int, Task> create) => OneThread.Simulate(async () =>
+    {
+        await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with { Groups = new() { InitialRebalanceDelay = TimeSpan.Zero } });
         await rig.CreateTopicAsync();
+        await CompareAsync((SqlMetadataStore)rig.Store, number => create(rig, number));
+    });
+
+    private async Task CompareAsync(SqlMetadataStore store, Func<int, Task> create)
+    {
         (long steps, int created, ClusterView view) = (0, 0, ClusterView.Unknown);
-        await ((SqlMetadataStore)rig.Store).Executor.WriteAsync(CountSteps, Ct);
+        await store.Executor.WriteAsync(CountSteps, Ct);
 
         (long Steps, long Bytes) few = await MeasureAsync(Few), many = await MeasureAsync(10 * Few);
 
+        output.WriteLine($"Instructions of SQLite and allocated bytes: {few} among {Few}, and {many} among {10 * Few}");
         many.Steps.ShouldBeInRange(1, few.Steps * 11 / 10, "instructions of SQLite");
         many.Bytes.ShouldBeLessThan(few.Bytes * 11 / 10, "allocated bytes");
 
@@ -44,8 +91,8 @@ public sealed class CreationCostTests
             while (created < count)
             {
                 (long stepsBefore, long bytesBefore) = (steps, GC.GetAllocatedBytesForCurrentThread());
-                await create(rig, created++);
-                ClusterChanges changes = await rig.Store.ReadChangesAsync(view.Version, Ct);
+                await create(created++);
+                ClusterChanges changes = await store.ReadChangesAsync(view.Version, Ct);
                 view = view.Apply(changes);
                 costs.Add((steps - stepsBefore, GC.GetAllocatedBytesForCurrentThread() - bytesBefore));
             }
@@ -63,5 +110,5 @@ public sealed class CreationCostTests
             steps++;
             return 0;
         }
-    });
+    }
 }

@@ -72,21 +72,6 @@ public sealed class ServerSettingsTests : IDisposable
         half.SegmentCache.BytesMax.ShouldBe(10_000_000, "a part's own setting wins");
     }
 
-    [Theory]
-    [InlineData("Broker:DecompressedBatchBytesMax", 16 << 20, 64 << 20)]
-    [InlineData("Queues:StateBytesMax", 48 << 20, 256 << 20)]
-    [InlineData("Regions:StateBytesMax", 48 << 20, 256 << 20)]
-    [InlineData("Registry:BytesMax", 24 << 20, 256 << 20)]
-    [InlineData("Tail:ProducersMax", 24_576, 100_000)]
-    [InlineData("Topics:PartitionsMax", 12_288, 100_000)]
-    public void The_limits_of_what_clients_create_shrink_in_a_small_container(string key, long small, long usual)
-    {
-        Setting setting = Read([]).InForce.Single(found => found.Setting.Key == key).Setting;
-
-        MemoryShares.DefaultOf(setting, 192 << 20, processBytes: 384 << 20).ShouldBe(small);
-        MemoryShares.DefaultOf(setting, 512 << 20, processBytes: 64L << 30).ShouldBe(usual);
-    }
-
     [Fact]
     public void Smallest_memory_limit_is_valid() =>
         EngineOptions.From(Read(["--set", "MemoryBytesMax=67108864"])).Tail.UntieredBytesMax.ShouldBeGreaterThanOrEqualTo(16 << 20);

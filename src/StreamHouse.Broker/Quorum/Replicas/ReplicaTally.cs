@@ -1,5 +1,7 @@
+using System.Runtime.InteropServices;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Quorum.Replicas;
 
@@ -7,8 +9,11 @@ namespace StreamHouse.Broker.Quorum.Replicas;
 internal sealed class ReplicaTally
 {
     private readonly Lock _lock = new();
-    private readonly Dictionary<string, (ReplicaSet Replicas, int Partitions)> _alike = [];
-    private ClusterView _counted = ClusterView.Unknown;
+    private readonly Dictionary<string, (string Key, ReplicaSet Replicas, int Partitions)> _alike = [];
+
+    // The next topic may come in a month. Until then, a whole view would keep a second row of each partition alive.
+    private readonly Dictionary<TopicPartition, string> _keys = [];
+    private ViewStep _counted = ClusterView.Unknown.Step;
 
     /// <summary>Returns one set of replicas for each choice of holders in a view, with the number of its partitions.</summary>
     public List<(ReplicaSet Replicas, int Partitions)> Count(ClusterView view)
@@ -19,30 +24,35 @@ internal sealed class ReplicaTally
             if (changed is null)
             {
                 _alike.Clear();
-                _counted = ClusterView.Unknown;
+                _keys.Clear();
             }
             foreach (Lease row in changed ?? view.Leases)
             {
-                Add(_counted.FindLease(row.Partition)?.Replicas, -1);
-                Add(row.Replicas, 1);
+                Remove(row.Partition);
+                Add(row);
             }
-            _counted = view;
-            return [.. _alike.Values];
+            _counted = view.Step;
+            return [.. _alike.Values.Select(static alike => (alike.Replicas, alike.Partitions))];
         }
     }
 
-    private void Add(ReplicaSet? replicas, int more)
+    private void Remove(TopicPartition partition)
     {
-        if (replicas is null)
-        {
-            return;
-        }
-        string key = string.Join(' ', replicas.WantedHolders().Append(replicas.Preferred));
-        int partitions = _alike.GetValueOrDefault(key).Partitions + more;
-        _alike[key] = (replicas, partitions);
-        if (partitions == 0)
+        if (_keys.Remove(partition, out string? key) && --CollectionsMarshal.GetValueRefOrNullRef(_alike, key).Partitions == 0)
         {
             _alike.Remove(key);
         }
+    }
+
+    private void Add(Lease row)
+    {
+        if (row.Replicas is not { } replicas)
+        {
+            return;
+        }
+        string text = string.Join(' ', replicas.WantedHolders().Append(replicas.Preferred));
+        (string key, _, int partitions) = _alike.GetValueOrDefault(text, (text, replicas, 0));
+        _alike[key] = (key, replicas, partitions + 1);
+        _keys[row.Partition] = key;
     }
 }

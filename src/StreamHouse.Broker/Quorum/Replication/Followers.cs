@@ -10,7 +10,7 @@ internal sealed class Followers(LocalReplica replica, ReplicaKey me, QuorumServi
     /// <summary>A replica stays in sync during a shorter suspicion. It returns when it is less than this behind.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(2);
 
-    private Dictionary<ReplicaKey, Progress> _progress = [];
+    private Progress[] _progress = [];
     private volatile ReplicaLag[] _lags = [];
 
     /// <summary>The lags at the last look.</summary>
@@ -20,7 +20,7 @@ internal sealed class Followers(LocalReplica replica, ReplicaKey me, QuorumServi
     public bool IsSteady { get; private set; }
 
     /// <summary>Whether a member answers and keeps up now.</summary>
-    public bool IsCurrent(ReplicaKey key) => _progress.GetValueOrDefault(key) is { KeepsUp: true, DownSince: null, Member.Match: > 0 };
+    public bool IsCurrent(ReplicaKey key) => Find(key) is { KeepsUp: true, DownSince: null, Member.Match: > 0 };
 
     /// <summary>Updates the judgement, and returns the holders that are out of sync.</summary>
     public List<int> Look(ReplicaStatus status, ReplicaSet replicas)
@@ -29,16 +29,17 @@ internal sealed class Followers(LocalReplica replica, ReplicaKey me, QuorumServi
         Invariant.Check(status.LeadsTerm != 0, "Only a leader judges its followers.", services.Loops.Latch);
         Invariant.Check(status.CommitIndex <= status.LastIndex, "A leader has all committed entries.", services.Loops.Latch);
         long now = services.Clock.GetTimestamp();
-        _progress = status.Members.ToDictionary(m => m.Key, m => _progress.GetValueOrDefault(m.Key) ?? new Progress
+        _progress = [.. status.Members.Select(m => Find(m.Key) ?? new Progress
         {
+            Member = m,
             KeepsUp = m.Votes && !replicas.Lagging.Contains(m.Key.Holder),
             Goal = (status.CommitIndex, now),
             SyncedEnd = start,
-        });
+        })];
         IsSteady = true;
         foreach (ReplicaMember member in status.Members)
         {
-            Progress progress = _progress[member.Key];
+            Progress progress = Find(member.Key)!;
             progress.Member = member;
             progress.SyncedEnd = member.Match >= status.CommitIndex ? end : Math.Max(progress.SyncedEnd, replica.EndAt(member.Match) ?? 0);
             progress.DownSince = member.Key != me && services.Host.StateOf(member.Key.Holder) == PeerState.Down ? progress.DownSince ?? now : null;
@@ -46,8 +47,20 @@ internal sealed class Followers(LocalReplica replica, ReplicaKey me, QuorumServi
             IsSteady &= progress.DownSince is null ? member.Match >= status.LastIndex : !progress.KeepsUp;
         }
         ReplicaKey[] listed = [.. replicas.Wanted, .. replicas.Leaving];
-        _lags = Array.ConvertAll(listed, key => new ReplicaLag(key.Holder, Math.Max(0, end - (_progress.GetValueOrDefault(key)?.SyncedEnd ?? start))));
-        return [.. listed.Where(key => _progress.GetValueOrDefault(key) is not { KeepsUp: true, Member.Votes: true }).Select(k => k.Holder).Order()];
+        _lags = Array.ConvertAll(listed, key => new ReplicaLag(key.Holder, Math.Max(0, end - (Find(key)?.SyncedEnd ?? start))));
+        return [.. listed.Where(key => Find(key) is not { KeepsUp: true, Member.Votes: true }).Select(k => k.Holder).Order()];
+    }
+
+    private Progress? Find(ReplicaKey key)
+    {
+        foreach (Progress progress in _progress)
+        {
+            if (progress.Member.Key == key)
+            {
+                return progress;
+            }
+        }
+        return null;
     }
 
     private void Judge(Progress progress, long commitIndex, long now)

@@ -27,6 +27,13 @@ internal sealed class ReplicaTable(QuorumServices services, IReplicaStore store)
 
     public IEnumerable<ReplicaDriver> All => _running.Select(static r => r.Value.Driver);
 
+    // All replicas share these delegates.
+    private Action<int> CountFollowed => field ??= bytes => Interlocked.Add(ref _followedBytes, bytes);
+
+    private Func<long, LocalReplica?> FindReplica => field ??= group => Find(group)?.Replica;
+
+    private Action<Exception> Fail => field ??= services.Loops.Latch.Fail;
+
     public ReplicaDriver? Find(long group) => _running.GetValueOrDefault(group).Driver;
 
     /// <summary>Runs the stored replicas.</summary>
@@ -162,11 +169,11 @@ internal sealed class ReplicaTable(QuorumServices services, IReplicaStore store)
         Invariant.Check(!_running.ContainsKey(label.Group), "A server runs one replica of a group.", services.Loops.Latch);
         Invariant.Check(
             founders.Count == 0 || founders.Contains(new ReplicaKey(Holder, label.Number)), "Only a founder founds a group.", services.Loops.Latch);
-        LocalReplica replica = new(label, services.Clock, services.Loops.Latch) { Followed = bytes => Interlocked.Add(ref _followedBytes, bytes) };
+        LocalReplica replica = new(label, services.Clock, services.Loops.Latch) { Followed = CountFollowed };
         replica.Raft = services.Host.Run(label, founders, replica);
-        ReplicaDriver driver = new(replica, new ReplicaKey(Holder, label.Number), services, group => Find(group)?.Replica);
+        ReplicaDriver driver = new(replica, new ReplicaKey(Holder, label.Number), services, FindReplica);
         _tombstones.Remove(label.Group);
-        _running[label.Group] = (driver, services.Loops.RunOrFailAsync(BackgroundLoop.Replicas, driver.RunAsync, services.Loops.Latch.Fail));
+        _running[label.Group] = (driver, services.Loops.RunOrFailAsync(BackgroundLoop.Replicas, driver.RunAsync, Fail));
     }
 
     private void Remove(ReplicaLabel label, bool leavesTombstone)

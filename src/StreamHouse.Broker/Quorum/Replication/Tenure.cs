@@ -17,9 +17,12 @@ internal sealed class Tenure
 
     private readonly LocalReplica _replica;
     private readonly ReplicaKey _me;
-    private readonly Lease _taken;
+    private readonly Guid? _holder;
     private readonly QuorumServices _services;
     private readonly MembershipSteps _steps;
+
+    // The row as it was taken, until the view has it too.
+    private Lease? _taken;
     private long _lastIndex;
     private long _tieredEnd;
     private long? _failedHandOverAt;
@@ -27,7 +30,7 @@ internal sealed class Tenure
 
     public Tenure(LocalReplica replica, ReplicaKey me, Lease taken, QuorumServices services, long term)
     {
-        (_replica, _me, _taken, _services) = (replica, me, taken, services);
+        (_replica, _me, _taken, _holder, _services) = (replica, me, taken, taken.Holder, services);
         (Log, Followers) = (new WriterLog(replica, term, taken.Epoch, services), new Followers(replica, me, services));
         _steps = new MembershipSteps(replica, me, Log, Followers, services);
         CountInSync(taken.Replicas!, taken.Replicas!.Lagging);
@@ -40,13 +43,14 @@ internal sealed class Tenure
 
     /// <summary>Whether the writer is open, and neither Raft nor the row has ended its epoch.</summary>
     public bool Lasts(Lease seen) => _replica.LeadsTerm == Log.Term && Log.OpenWriter is not null
-        && (seen.Epoch < _taken.Epoch || (seen.Epoch, seen.Holder) == (_taken.Epoch, _taken.Holder));
+        && (seen.Epoch < Log.Epoch || (seen.Epoch, seen.Holder) == (Log.Epoch, _holder));
 
     /// <summary>Does the pending work, and returns the time until the next look.</summary>
     public async Task<TimeSpan> LookAsync(Lease seen)
     {
         // An older row could undo a move that the last leader has finished.
-        Lease row = seen.Epoch < _taken.Epoch ? _taken : seen;
+        _taken = seen.Epoch < Log.Epoch ? _taken : null;
+        Lease row = _taken ?? seen;
         if (await _replica.Raft.GetStatusAsync() is not { } status || status.LeadsTerm != Log.Term || Log.OpenWriter is not { } writer)
         {
             return MovingInterval;

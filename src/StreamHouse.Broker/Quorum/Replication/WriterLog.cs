@@ -79,7 +79,14 @@ internal sealed class WriterLog(LocalReplica replica, long term, long epoch, Quo
     public bool HasInSync(int replicasMin) => replicasMin <= Math.Max(1, _inSync);
 
     /// <summary>Lets the next entry wake the driver.</summary>
-    public void WakeAtNextEntry() => Interlocked.Exchange(ref _isBusy, false);
+    public void WakeAtNextEntry()
+    {
+        lock (_lock)
+        {
+            _pending.TrimExcess();
+        }
+        Interlocked.Exchange(ref _isBusy, false);
+    }
 
     public NodeLogAdmission Admit() =>
         !services.Host.HasSpace ? NodeLogAdmission.NoSpace : services.Pending.HasRoom ? NodeLogAdmission.Admitted : NodeLogAdmission.Wait;
