@@ -38,9 +38,9 @@ public sealed record TailOptions
 
     /// <summary>
     /// The most bytes of batches that a process with these limits can leave for the next one to recover. The last batch may be admitted just below
-    /// <see cref="UntieredBytesMax"/>.
+    /// <see cref="UntieredBytesMax"/>. In a small container, release 0.6 had almost twice today's default.
     /// </summary>
-    public long RecoveredBytesMax => UntieredBytesMax + BufferPool.RentBytesMax;
+    public long RecoveredBytesMax => (2 * UntieredBytesMax) + BufferPool.RentBytesMax;
 }
 
 /// <summary>

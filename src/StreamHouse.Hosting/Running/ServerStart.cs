@@ -303,7 +303,7 @@ internal sealed class ServerStart(Surroundings host)
     private ConnectionLimits FitConnections()
     {
         int web = host.Options.ConnectionsMax;
-        int grpc = ProcessMemory.Bytes < MemoryBudget.UsualBytes ? (int)Math.Min(web, MemoryBudget.GrpcConnections.Limit) : web;
+        int grpc = MemoryShares.GrpcConnectionsOf(host.Settings, ProcessMemory.Bytes);
         ConnectionLimits configured = new(grpc, web, host.Settings.Get<KafkaOptions>().ConnectionsMax);
         var files = FileLimit.ForThisSystem(host.Options.Platform);
         long descriptors = files.Max;

@@ -32,6 +32,12 @@ internal static class MemoryShares
         return Math.Clamp(Math.Max(scaled, Math.Min(limit, share.Floor)), minimum, maximum);
     }
 
+    /// <summary>A gRPC connection takes more memory than one of HTTP, so its default limit is lower. A value that the operator has set counts for both.</summary>
+    public static int GrpcConnectionsOf(ServerSettings settings, long processBytes) =>
+        settings.InForce.Any(static s => s is { Setting.Key: nameof(ServerOptions.ConnectionsMax), Source.Length: > 0 })
+            ? settings.Get<ServerOptions>().ConnectionsMax
+            : (int)MemoryBudget.LimitOf(MemoryBudget.GrpcConnections, processBytes);
+
     /// <summary>Returns the default, but at most a part of what a large process with the same <paramref name="memoryBytes"/> would get.</summary>
     public static long PartOf(Setting setting, long memoryBytes, int parts) =>
         Math.Min(DefaultOf(setting, memoryBytes)!.Value, DefaultOf(setting, memoryBytes / parts, MemoryBudget.UsualBytes)!.Value);

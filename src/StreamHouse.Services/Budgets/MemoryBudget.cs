@@ -5,19 +5,28 @@ namespace StreamHouse.Services.Budgets;
 /// See docs/internals/faults.md.
 /// </summary>
 /// <remarks>
-/// Each limit rises in a straight line from its small to its usual value, and all arrive at the same size of the heap. So their sum rises no faster
-/// than the heap.
+/// The limits for the flow of records rise in a straight line to their usual values at <see cref="AdvisedBytes"/>. The others divide the rest of the
+/// heap's growth. So their sum rises no faster than the heap.
 /// </remarks>
 internal static class MemoryBudget
 {
     /// <summary>The heap of a container of 512 MiB.</summary>
     public const long SmallBytes = 384 * MiB;
 
+    /// <summary>The heap of a container of 2 GiB, which the manual asks for.</summary>
+    public const long AdvisedBytes = 1536 * MiB;
+
     private const long KiB = 1 << 10;
     private const long MiB = 1 << 20;
 
     /// <summary>The arrays of large batches that are being decompressed.</summary>
     public static MemoryShare Unpacking { get; } = new("unpacking", 24 * MiB, 200 * MiB);
+
+    /// <summary>
+    /// The request that may pass Kafka's limit. <c>Kafka:RequestBytesMax</c> does not shrink with this share: franz-go and Sarama put the batches of all
+    /// partitions into one request of up to 100 MiB, and would send a refused one again.
+    /// </summary>
+    public static MemoryShare LargeRequest { get; } = new("one large Kafka request", 12 * MiB, 100 * MiB) { RisesFirst = true };
 
     /// <summary>The JSON of one record. Sending copies it.</summary>
     public static MemoryShare RecordJson { get; } = new("the JSON of one record", 8 * MiB, 128 * MiB, Weight: 2);
@@ -37,15 +46,15 @@ internal static class MemoryBudget
         new("the runtime, garbage and small tables", 32 * MiB, 128 * MiB),
 
         // Records on their way to objects. A server has the quorum batches that it leads, and those of two partners.
-        Traffic("Tail:UntieredBytesMax", 32, 144),
-        Traffic("Tail:RetainedBytesMax", 4, 48),
-        Traffic("Quorum:UntieredBytesMax", 5, 20, weight: 3),
-        Traffic("Tail:WaitingBytesMax", 16, 64, weight: 0),
-        Traffic("Broker:PooledBytesMax", 56, 224, weight: 0),
+        Flow("Tail:UntieredBytesMax", 32, 144),
+        Flow("Tail:RetainedBytesMax", 4, 48),
+        Flow("Quorum:UntieredBytesMax", 5, 20, weight: 3),
+        Flow("Tail:WaitingBytesMax", 16, 64, weight: 0),
+        Flow("Broker:PooledBytesMax", 56, 224, weight: 0),
 
         // Requests. Kafka's waiting ones have half as much again, and one request at a time may pass the limit.
-        Traffic("Kafka:RequestsBytesMax", 8, 64, weight: 1.5),
-        new("Kafka:RequestBytesMax", 12 * MiB, 100 * MiB),
+        Flow("Kafka:RequestsBytesMax", 8, 64, weight: 1.5),
+        LargeRequest,
         Traffic("Grpc:BuffersBytesMax", 20, 256) with { Floor = 48 * MiB },
         Traffic("Grpc:RequestsBytesMax", 12, 64),
         new("Grpc:RequestMessageBytesMax", 12 * MiB, 33 * MiB, Weight: 0),
@@ -53,7 +62,7 @@ internal static class MemoryBudget
         new("Http:BodyBytesMax", 8 * MiB, 16 * MiB, Weight: 0),
 
         // Responses of all protocols, also those that stalled readers hold.
-        Traffic("Kafka:FetchesBytesMax", 24, 128),
+        Flow("Kafka:FetchesBytesMax", 24, 128),
         RecordJson,
         SendBuffers,
         Unpacking,
@@ -87,11 +96,23 @@ internal static class MemoryBudget
     /// <summary>The heap from which all limits have their usual values.</summary>
     public static long UsualBytes { get; } = (long)Shares.Sum(static share => share.Usual * share.Weight);
 
+    private static double RiseOfFirst { get; } = Shares.Where(static share => share.RisesFirst).Sum(static share => (share.Usual - share.Small) * share.Weight);
+
     /// <summary>Returns a limit for a process in which .NET may use <paramref name="processBytes"/>.</summary>
-    public static long LimitOf(MemoryShare share, long processBytes) =>
-        processBytes >= UsualBytes ? share.Usual
-        : processBytes <= SmallBytes ? share.Small * processBytes / SmallBytes
-        : share.Small + ((share.Usual - share.Small) * (processBytes - SmallBytes) / (UsualBytes - SmallBytes));
+    public static long LimitOf(MemoryShare share, long processBytes)
+    {
+        if (processBytes <= SmallBytes)
+        {
+            return share.Small * processBytes / SmallBytes;
+        }
+        double growth = processBytes - SmallBytes;
+        double ofFirst = Math.Min(1, growth / (AdvisedBytes - SmallBytes));
+        double ofOthers = Math.Min(1, (growth - (ofFirst * RiseOfFirst)) / (UsualBytes - SmallBytes - RiseOfFirst));
+        return share.Small + (long)((share.Usual - share.Small) * (share.RisesFirst ? ofFirst : ofOthers));
+    }
+
+    private static MemoryShare Flow(string setting, long smallMebibytes, long usualMebibytes, double weight = 1) =>
+        Traffic(setting, smallMebibytes, usualMebibytes, weight) with { RisesFirst = true };
 
     private static MemoryShare Traffic(string setting, long smallMebibytes, long usualMebibytes, double weight = 1) =>
         new(setting, smallMebibytes * MiB, usualMebibytes * MiB, weight) { IsForTraffic = true };

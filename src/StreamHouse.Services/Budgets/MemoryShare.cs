@@ -10,6 +10,9 @@ internal sealed record MemoryShare(string Name, long Small, long Usual, double W
     /// <summary>Whether the limit grows and shrinks with <c>MemoryBytesMax</c>.</summary>
     public bool IsForTraffic { get; init; }
 
+    /// <summary>Whether the limit decides how fast records flow. Such shares get their usual values before the others.</summary>
+    public bool RisesFirst { get; init; }
+
     /// <summary>A low <c>MemoryBytesMax</c> does not push the limit below this.</summary>
     public long Floor { get; init; }
 

@@ -1,4 +1,6 @@
 using System.Globalization;
+using StreamHouse.Broker.Partitions;
+using StreamHouse.Contracts.Buffers;
 using StreamHouse.Hosting.Settings;
 using StreamHouse.Records.Compression;
 using StreamHouse.Server.CommandLine;
@@ -7,7 +9,7 @@ using StreamHouse.Services.Listening;
 
 namespace StreamHouse.Tests.Server;
 
-public sealed class MemoryBudgetTests
+public sealed class MemoryBudgetTests(ITestOutputHelper output)
 {
     public static TheoryData<int> Containers => [512, 513, 640, 768, 1024, 2048, 3072, 4096, 5462, 6144, 8192, 65_536];
 
@@ -21,7 +23,10 @@ public sealed class MemoryBudgetTests
         double unpacking = UnpackingTurns.CountIn(heap) * 1.5 * LimitOf("Broker:DecompressedBatchBytesMax", heap);
         double beyondShare = Math.Max(0, unpacking - LimitOf(MemoryBudget.Unpacking.Name, heap));
 
-        (MemoryBudget.Shares.Sum(share => LimitOf(share.Name, heap) * share.Weight) + beyondShare).ShouldBeLessThanOrEqualTo(heap);
+        double sum = MemoryBudget.Shares.Sum(share => LimitOf(share.Name, heap) * share.Weight) + beyondShare;
+
+        output.WriteLine($"{sum / (1 << 20):F1} of {heap >> 20} MiB, with {LimitOf("Topics:PartitionsMax", heap)} partitions");
+        sum.ShouldBeLessThanOrEqualTo(heap);
     }
 
     [Theory]
@@ -32,7 +37,7 @@ public sealed class MemoryBudgetTests
 
         Limit("Grpc:RequestMessageBytesMax").ShouldBeLessThanOrEqualTo(Math.Min(Limit("Grpc:BuffersBytesMax"), Limit("Grpc:RequestsBytesMax")));
         Limit("Http:BodyBytesMax").ShouldBeLessThanOrEqualTo(Limit("Http:BodiesBytesMax"));
-        long requests = Limit("Kafka:RequestsBytesMax") + Limit("Kafka:RequestBytesMax");
+        long requests = Limit("Kafka:RequestsBytesMax") + Limit(MemoryBudget.LargeRequest.Name);
         Limit("Tail:WaitingBytesMax").ShouldBeLessThanOrEqualTo(requests);
         Limit("Broker:PooledBytesMax").ShouldBeLessThanOrEqualTo(requests + Limit("Tail:UntieredBytesMax") + Limit("Tail:RetainedBytesMax") + 3);
     }
@@ -48,6 +53,30 @@ public sealed class MemoryBudgetTests
 
         unsent.ShouldBeLessThanOrEqualTo(((long)mebibytes << 20) - heap);
     }
+
+    [Theory]
+    [MemberData(nameof(Containers))]
+    public void A_server_recovers_the_fullest_node_log_of_release_0_6(int mebibytes)
+    {
+        long heap = HeapOf(mebibytes);
+        long untieredBefore = MemoryShares.AutomaticBytesOf(heap) * 144 / 512;
+
+        TailOptions tail = new() { UntieredBytesMax = LimitOf("Tail:UntieredBytesMax", heap) };
+
+        tail.RecoveredBytesMax.ShouldBeGreaterThanOrEqualTo(untieredBefore + BufferPool.RentBytesMax);
+    }
+
+    [Theory]
+    [InlineData("Tail:UntieredBytesMax")]
+    [InlineData("Quorum:UntieredBytesMax")]
+    [InlineData("Kafka:RequestsBytesMax")]
+    [InlineData("Kafka:FetchesBytesMax")]
+    public void Records_flow_at_full_speed_in_a_container_of_2_GiB(string setting) =>
+        LimitOf(setting, HeapOf(2048)).ShouldBe(LimitOf(setting, HeapOf(65_536)));
+
+    [Fact]
+    public void A_small_server_takes_the_largest_request_of_Kafkas_clients() =>
+        MemoryShares.DefaultOf(ProgramFeatures.Settings.Find("Kafka:RequestBytesMax")!, 192 << 20, HeapOf(512)).ShouldBeNull();
 
     [Fact]
     public void A_large_process_has_the_documented_defaults()

@@ -73,6 +73,13 @@ public sealed class ServerSettingsTests : IDisposable
     }
 
     [Fact]
+    public void A_small_server_has_fewer_gRPC_connections_unless_the_limit_is_set()
+    {
+        MemoryShares.GrpcConnectionsOf(Read([]), processBytes: 384 << 20).ShouldBe(512);
+        MemoryShares.GrpcConnectionsOf(Read(["--set", "ConnectionsMax=3000"]), processBytes: 384 << 20).ShouldBe(3000);
+    }
+
+    [Fact]
     public void Smallest_memory_limit_is_valid() =>
         EngineOptions.From(Read(["--set", "MemoryBytesMax=67108864"])).Tail.UntieredBytesMax.ShouldBeGreaterThanOrEqualTo(16 << 20);
 
