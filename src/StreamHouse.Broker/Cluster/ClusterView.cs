@@ -136,7 +136,8 @@ public sealed class ClusterView : IClusterView
         && node.Before.Report.Unreachable.SequenceEqual(node.After.Report.Unreachable);
 
     private bool HasSameGroupAndPin(Lease row) =>
-        FindLease(row.Partition) is not { } known ? row is { Replicas: { SalvagedGroup: null } } or { Replicas: null, PreferredAgent: null, BalancedAgent: null }
+        FindLease(row.Partition) is not { } known
+        ? row is { Replicas: { SalvagedGroup: null } } or { Replicas: null, PreferredAgent: null, BalancedAgent: null }
         : known.Replicas?.SalvagedGroup is null
             && (known.GroupId, known.PreferredAgent, known.BalancedAgent) == (row.GroupId, row.PreferredAgent, row.BalancedAgent);
 

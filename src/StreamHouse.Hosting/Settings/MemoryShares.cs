@@ -32,7 +32,7 @@ internal static class MemoryShares
         return Math.Clamp(Math.Max(scaled, Math.Min(limit, share.Floor)), minimum, maximum);
     }
 
-    /// <summary>A gRPC connection takes more memory than one of HTTP, so its default limit is lower. A value that the operator has set counts for both.</summary>
+    /// <summary>A gRPC connection takes more memory than one of HTTP, so its default limit is lower. A given value counts for both.</summary>
     public static int GrpcConnectionsOf(ServerSettings settings, long processBytes) =>
         settings.InForce.Any(static s => s is { Setting.Key: nameof(ServerOptions.ConnectionsMax), Source.Length: > 0 })
             ? settings.Get<ServerOptions>().ConnectionsMax

@@ -31,7 +31,7 @@ internal static class MemoryBudget
     /// <summary>The JSON of one record. Sending copies it.</summary>
     public static MemoryShare RecordJson { get; } = new("the JSON of one record", 8 * MiB, 128 * MiB, Weight: 2);
 
-    /// <summary>The newer half of the cache of parsed schemas. The older half is as large, and the schemas that are being parsed take as much as both.</summary>
+    /// <summary>The newer half of the cache of parsed schemas. The older half is as large, and the parser takes as much as both.</summary>
     public static MemoryShare ParsedSchemas { get; } = new("parsed schemas", 4 * MiB, 64 * MiB, Weight: 4);
 
     /// <summary>The number of gRPC connections.</summary>

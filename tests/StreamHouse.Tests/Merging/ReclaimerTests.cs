@@ -167,7 +167,7 @@ public sealed class ReclaimerTests
         }
 
         rig.Objects.Puts.ShouldBe(Uploads, "No upload was refused.");
-        (rig.Segments().Count() == Uploads).ShouldBe(keepsAll);
+        (rig.Segments().Count == Uploads).ShouldBe(keepsAll);
     });
 
     [Fact]

@@ -61,7 +61,8 @@ internal static class HeapWalk
         value is MemberInfo or Assembly or Module or Thread or ExecutionContext or SynchronizationContext or TaskScheduler
         || value.GetType().Name is "TimerQueue" or "SocketAsyncEngine" || value is MeterListener or Meter or Instrument;
 
-    private static bool HasReferences(Type type) => type.IsValueType ? !type.IsPrimitive && FieldsOf(type).Length > 0 : !type.IsPointer && !type.IsFunctionPointer;
+    private static bool HasReferences(Type type) =>
+        type.IsValueType ? !type.IsPrimitive && FieldsOf(type).Length > 0 : !type.IsPointer && !type.IsFunctionPointer;
 
     private static FieldInfo[] FieldsOf(Type type) => Fields.GetOrAdd(type, static type =>
     [
