@@ -16,6 +16,8 @@ internal sealed class PartitionProducers
 
     private readonly int _producersMax;
     private ProducerTable _durable;
+
+    // An idle partition has one table for both, until the next batch.
     private ProducerTable _pending;
     private bool _loading;
     private long _damageMet;
@@ -25,8 +27,7 @@ internal sealed class PartitionProducers
     public PartitionProducers(int producersMax, bool loaded)
     {
         _producersMax = producersMax;
-        _durable = new ProducerTable(producersMax);
-        _pending = new ProducerTable(producersMax);
+        _pending = _durable = new ProducerTable(producersMax);
         Loaded = loaded;
     }
 
@@ -164,15 +165,24 @@ internal sealed class PartitionProducers
         return true;
     }
 
-    public void NotePending(in ProducerStamp stamp, long baseOffset, long nowMs) => _pending.Note(stamp, baseOffset, nowMs);
+    public void NotePending(in ProducerStamp stamp, long baseOffset, long nowMs)
+    {
+        Separate();
+        _pending.Note(stamp, baseOffset, nowMs);
+    }
 
-    public void NoteDurable(in ProducerStamp stamp, long baseOffset, long nowMs) => _durable.Note(stamp, baseOffset, nowMs);
+    public void NoteDurable(in ProducerStamp stamp, long baseOffset, long nowMs)
+    {
+        Separate();
+        _durable.Note(stamp, baseOffset, nowMs);
+    }
 
     /// <summary>Forgets the producers that have been idle since <paramref name="beforeMs"/>, in milliseconds since 1970.</summary>
     public void ForgetIdle(long beforeMs)
     {
         _durable.ForgetIdle(beforeMs);
         _pending.ForgetIdle(beforeMs);
+        _pending = _pending.IsSmallCopyOf(_durable) ? _durable : _pending;
     }
 
     /// <summary>Forgets the producers that have been idle longest, until <paramref name="count"/> are left.</summary>
@@ -190,4 +200,12 @@ internal sealed class PartitionProducers
     /// <param name="expiredBeforeMs">See <see cref="ProducerExpiry.BeforeMs"/>.</param>
     public ProducerSnapshot Snapshot(bool sequenced, long expiredBeforeMs) =>
         (sequenced ? _pending : _durable).Snapshot(expiredBeforeMs, isPartial: !Loaded);
+
+    private void Separate()
+    {
+        if (_pending == _durable)
+        {
+            _pending = _durable.Copy();
+        }
+    }
 }

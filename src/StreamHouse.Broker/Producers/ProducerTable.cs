@@ -239,6 +239,21 @@ internal sealed class ProducerTable(int producersMax)
         return new ProducerSnapshot(entries, isPartial: true);
     }
 
+    /// <summary>Whether two small tables have the same producers in the same order. False for large tables, which take long to compare.</summary>
+    public bool IsSmallCopyOf(ProducerTable other)
+    {
+        if (Count != other.Count || Count > UnindexedMax)
+        {
+            return false;
+        }
+        (LinkedListNode<ProducerHistory>? own, LinkedListNode<ProducerHistory>? theirs) = (_longestInactiveFirst.First, other._longestInactiveFirst.First);
+        while (own is not null && own.Value.IsCopyOf(theirs!.Value))
+        {
+            (own, theirs) = (own.Next, theirs.Next);
+        }
+        return own is null;
+    }
+
     private LinkedListNode<ProducerHistory>? Find(long producerId)
     {
         if (_producers is not null)
@@ -329,6 +344,8 @@ internal sealed class ProducerTable(int producersMax)
             copy._count = _count;
             return copy;
         }
+
+        public bool IsCopyOf(ProducerHistory other) => (id, epoch, Marker) == (other.Id, other.Epoch, other.Marker) && Batches.SequenceEqual(other.Batches);
 
         public ProducerEntry ToEntry() => new(id, epoch, Batches.ToArray()) { Marker = Marker };
     }

@@ -96,7 +96,7 @@ internal static class LeaseSql
             $"""
             {Take} FROM {Observed(session)} AS o
              WHERE l.topic_id = o.t AND l.partition = o.p AND l.epoch = o.e AND (l.holder = @me OR {IsFree(session)}) AND {MayLead}
-               AND l.topic_id IN (SELECT id FROM topics WHERE durability = 'object')
+               AND EXISTS (SELECT 1 FROM topics d WHERE d.id = l.topic_id AND d.durability = 'object')
             RETURNING {Columns}
             """,
             Live, ("@me", incarnation), ("@version", version), ("@rows", rows));

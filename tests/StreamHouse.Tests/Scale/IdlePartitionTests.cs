@@ -1,4 +1,6 @@
 using StreamHouse.Client;
+using StreamHouse.Raft;
+using StreamHouse.Raft.Hosting.Logs;
 using StreamHouse.Services.Budgets;
 using StreamHouse.Tests.Clusters;
 using StreamHouse.Tests.Sites;
@@ -12,17 +14,21 @@ public sealed class IdlePartitionTests(ITestOutputHelper output)
     private const int Partitions = 400;
     private const int BytesMax = 8 << 10;
 
-    // Arrays of this size are the buffers of pools, connections and logs. They have limits of their own.
+    // Arrays of this size are the buffers of pools, connections and logs.
     private const int BufferBytes = 4 << 10;
+
+    // Only the Raft log of the metadata is this long. Its snapshots bound it.
+    private const int MetadataEntries = 100;
 
     [Fact]
     public async Task An_idle_quorum_partition_takes_at_most_8_KiB_of_its_leader_and_of_its_followers()
     {
         MemoryBudget.Shares.Single(share => share.Name == "Topics:PartitionsMax").Weight.ShouldBe(BytesMax);
 
-        // Retained batches would stay for half a minute.
-        await using TestCluster cluster =
-            TestSite.WithoutRetention.With("LocalUploads:FlushInterval=200ms", "Tail:RetainedBytesMax=0").CreateCluster(voters: 3);
+        // Retained batches would stay for half a minute. The periodic work must see each topic before it is measured.
+        await using TestCluster cluster = TestSite.WithoutRetention
+            .With("LocalUploads:FlushInterval=200ms", "Tail:RetainedBytesMax=0", "Balance:ReportInterval=1s", "Merging:Interval=10s")
+            .CreateCluster(voters: 3);
         await cluster.FoundAsync(RecordDurability.Quorum);
         await using StreamHouseClient client = cluster.Connect("a");
 
@@ -37,8 +43,7 @@ public sealed class IdlePartitionTests(ITestOutputHelper output)
         await WriteAsync("second");
         await ShouldBecomeSmallAsync("written once");
 
-        Dictionary<string, long>[] Walk() =>
-            Array.ConvertAll(cluster.Site.Seeds, node => HeapWalk.From(cluster[node], static value => value is LogLines or byte[] { Length: >= BufferBytes }));
+        Dictionary<string, long>[] Walk() => Array.ConvertAll(cluster.Site.Seeds, node => HeapWalk.From(cluster[node], HasOwnLimit));
 
         async Task ShouldBecomeSmallAsync(string state)
         {
@@ -71,4 +76,7 @@ public sealed class IdlePartitionTests(ITestOutputHelper output)
             await Task.WhenAll(Enumerable.Range(0, Partitions).Select(p => producer.SendAsync(topic, default, "once"u8.ToArray(), partition: p).AsTask()));
         }
     }
+
+    private static bool HasOwnLimit(object value) =>
+        value is LogLines or byte[] { Length: >= BufferBytes } or Entry[] { Length: >= MetadataEntries } or LogRecord[] { Length: >= MetadataEntries };
 }
