@@ -22,7 +22,7 @@ mkdir -p "$results"
 
 # The hour stands for months. So what is kept for days is kept for minutes. All other settings have their defaults.
 settings=(
-  Lifecycle:RetentionInterval=10s Lifecycle:EraseWithin=30m Lifecycle:TombstoneRetention=5m
+  Lifecycle:RetentionInterval=10s Lifecycle:EraseWithin=40m Lifecycle:TombstoneRetention=5m
   Lifecycle:OrphanScanInterval=5m Lifecycle:OrphanAge=5m Lifecycle:OrphanRetention=5m
   Transactions:IdRetention=5m Groups:OffsetsRetention=5m Groups:OffsetsCheckInterval=1m Tail:ProducersMax=1000
   "TlsCertificatePath=$folder/clients.pem" "TlsKeyPath=$folder/clients.key"

@@ -149,5 +149,13 @@ public sealed record BrokerOptions
             yield return $"NodeLog:FileBytes: with files of {NodeLog.FileBytes} bytes the log stores batches of up to {NodeLog.BatchBytesMax} bytes, "
                 + $"but topics accept {defaultBytes} bytes by default (max.message.bytes). Raise this setting.";
         }
+
+        // Who has raised only the window or the delay wants to keep deleted records.
+        TimeSpan erasureMin = 4 * (Recovery.Window + Lifecycle.DeleteDelay);
+        if (Lifecycle.EraseWithin < erasureMin && Lifecycle.EraseWithin != new LifecycleOptions().EraseWithin)
+        {
+            yield return $"Lifecycle:EraseWithin must be at least {Math.Ceiling(erasureMin.TotalMinutes)}m, which is four times the sum of "
+                + "Recovery:Window and Lifecycle:DeleteDelay. Raise it, or shorten the window.";
+        }
     }
 }

@@ -63,6 +63,7 @@ internal static class KafkaFrontEnd
         {
             WaitingMemory = new RequestMemory(options.RequestsBytesMax / 2, FrameAssembler.WholeBytesMax),
             AreFetchesWaiting = () => fetchMemory.IsContested,
+            Listings = new(fetchMemory),
         };
         return new KafkaListener(endpoints, services, access, loops)
         {

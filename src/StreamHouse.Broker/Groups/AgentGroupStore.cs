@@ -27,8 +27,13 @@ internal sealed class AgentGroupStore(IGroupStore store, string agentGroup) : IG
 
     public Task<IReadOnlyList<GroupOffset>> FetchOffsetsAsync(string group, CancellationToken ct) => store.FetchOffsetsAsync(_prefix + group, ct);
 
-    public async Task<IReadOnlyList<CommittedOffset>> ListOffsetsAsync(CancellationToken ct) =>
-        [.. (await store.ListOffsetsAsync(ct)).Where(o => IsMine(o.Group)).Select(o => o with { Group = NameOf(o.Group) })];
+    public async Task<IReadOnlyList<CommittedOffset>> ListOffsetsAsync(CancellationToken ct) => Own(await store.ListOffsetsAsync(ct));
+
+    public async Task<OffsetPage> ListOffsetPageAsync(string from, int limit, CancellationToken ct)
+    {
+        OffsetPage page = await store.ListOffsetPageAsync(from, limit, ct);
+        return page with { Offsets = Own(page.Offsets) };
+    }
 
     public Task DeleteOffsetsAsync(string group, IReadOnlyCollection<TopicPartition> partitions, CancellationToken ct, CoordinatorLease? lease = null) =>
         store.DeleteOffsetsAsync(_prefix + group, partitions, ct, lease);
@@ -56,6 +61,9 @@ internal sealed class AgentGroupStore(IGroupStore store, string agentGroup) : IG
 
     public Task<bool> DeleteGroupAsync(string group, CancellationToken ct, CoordinatorLease? lease = null) =>
         store.DeleteGroupAsync(_prefix + group, ct, lease);
+
+    private List<CommittedOffset> Own(IReadOnlyList<CommittedOffset> offsets) =>
+        [.. offsets.Where(o => IsMine(o.Group)).Select(o => o with { Group = NameOf(o.Group) })];
 
     private bool IsMine(string stored) => _prefix.Length > 0 ? stored.StartsWith(_prefix, StringComparison.Ordinal) : !GroupName.HasPrefix(stored);
 

@@ -19,8 +19,8 @@ internal static class UnreadRecords
         Dictionary<TopicPartition, long> promoted =
             (await metadata.ReadLinkProgressAsync(null, ct)).Promotions.ToDictionary(p => p.Partition, p => p.Offset);
         IEnumerable<CommittedOffset> starts = (await listQueues(ct)).Select(row => new CommittedOffset(row.Group, row.Partition, row.StartOffset));
-        return (await metadata.ListOffsetsAsync(ct)).Concat(starts)
-            .Where(IsKept).GroupBy(o => o.Partition).ToDictionary(p => p.Key, p => p.Min(o => o.Offset));
+        return (await metadata.FindOffsetsAsync(IsKept, ct)).Concat(starts.Where(IsKept))
+            .GroupBy(o => o.Partition).ToDictionary(p => p.Key, p => p.Min(o => o.Offset));
 
         bool IsKept(CommittedOffset o) =>
             keeping.Contains(o.Partition.Topic) && o.Offset >= 0 && o.Offset < promoted.GetValueOrDefault(o.Partition, long.MaxValue);

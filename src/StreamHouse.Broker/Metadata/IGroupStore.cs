@@ -34,8 +34,11 @@ public interface IGroupStore
     /// <summary>All offsets that a group has committed on live topics.</summary>
     Task<IReadOnlyList<GroupOffset>> FetchOffsetsAsync(string group, CancellationToken ct);
 
-    /// <summary>Returns the committed offsets of all groups on live topics, sorted by group.</summary>
+    /// <summary>Returns the committed offsets of all groups on live topics, sorted by group. Prefer <see cref="OffsetPages"/>.</summary>
     Task<IReadOnlyList<CommittedOffset>> ListOffsetsAsync(CancellationToken ct);
+
+    /// <summary>Returns those of the groups from a stored name on. The page ends with the group in which it passes <paramref name="limit"/>.</summary>
+    Task<OffsetPage> ListOffsetPageAsync(string from, int limit, CancellationToken ct);
 
     /// <summary>Removes a group's committed offsets of some partitions.</summary>
     Task DeleteOffsetsAsync(string group, IReadOnlyCollection<TopicPartition> partitions, CancellationToken ct, CoordinatorLease? lease = null);

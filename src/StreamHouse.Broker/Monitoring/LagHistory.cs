@@ -24,19 +24,24 @@ internal sealed class LagHistory(int seriesMax)
     private Dictionary<Key, long[]> _topics = [];
     private long _added;
 
-    /// <summary>Adds a sample. The series of groups and partitions that it lacks end.</summary>
-    public void Add(DateTimeOffset time, IReadOnlyList<MeasuredLag> measured)
+    /// <summary>Adds the lags of further whole groups to a sample. It keeps only the series that the history would.</summary>
+    public Sample Extend(Sample sample, IReadOnlyList<MeasuredLag> measured)
     {
-        List<KeyValuePair<Key, long>> partitions =
-            Choose(measured.Select(m => KeyValuePair.Create(new Key(m.Group, m.Partition), m.Lag)), _partitions);
-        List<KeyValuePair<Key, long>> topics = Choose(
-            measured.AggregateBy(m => new Key(m.Group, new(m.Partition.Topic, WholeTopic)), 0L, (sum, m) => sum + m.Lag), _topics);
+        IEnumerable<KeyValuePair<Key, long>> partitions = measured.Select(m => KeyValuePair.Create(new Key(m.Group, m.Partition), m.Lag));
+        IEnumerable<KeyValuePair<Key, long>> topics =
+            measured.AggregateBy(m => new Key(m.Group, new(m.Partition.Topic, WholeTopic)), 0L, (sum, m) => sum + m.Lag);
+        return new Sample(Choose(sample.Partitions.Concat(partitions), _partitions), Choose(sample.Topics.Concat(topics), _topics));
+    }
+
+    /// <summary>Adds a sample. The series of groups and partitions that it lacks end.</summary>
+    public void Add(DateTimeOffset time, Sample sample)
+    {
         lock (_lock)
         {
             int slot = (int)(_added++ % SamplesMax);
             _timesMs[slot] = time.ToUnixTimeMilliseconds();
-            _partitions = Continue(_partitions, partitions, slot);
-            _topics = Continue(_topics, topics, slot);
+            _partitions = Continue(_partitions, sample.Partitions, slot);
+            _topics = Continue(_topics, sample.Topics, slot);
         }
     }
 
@@ -89,5 +94,11 @@ internal sealed class LagHistory(int seriesMax)
         ];
     }
 
-    private readonly record struct Key(string Group, TopicPartition Partition);
+    internal readonly record struct Key(string Group, TopicPartition Partition);
+
+    /// <summary>The lags of one moment, by partition and by topic.</summary>
+    internal sealed record Sample(List<KeyValuePair<Key, long>> Partitions, List<KeyValuePair<Key, long>> Topics)
+    {
+        public static Sample Empty => new([], []);
+    }
 }

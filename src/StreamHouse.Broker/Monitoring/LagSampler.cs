@@ -39,16 +39,21 @@ internal sealed class LagSampler(
             _skips--;
             return;
         }
-        IReadOnlyList<CommittedOffset> all = await groups.ListOffsetsAsync(ct);
-        _skips = all.Count / OffsetsPerInterval;
-
-        // A unified server also finds the groups of other agent groups. They have a prefix, and no client of it can name them.
-        List<CommittedOffset> offsets = [.. all.Where(o => o.Offset >= 0 && !GroupName.HasPrefix(o.Group) && catalog.Contains(o.Partition))];
-        _logs = (await marks.ReadAsync([.. offsets.Select(o => o.Partition).Distinct().Select(led.Describe)], ct))
-            .ToDictionary(p => p.Partition, KeepEnd);
-        _measured = offsets.ConvertAll(o => new MeasuredLag(o.Group, o.Partition, _logs[o.Partition].CountFrom(o.Offset)));
+        Dictionary<TopicPartition, PartitionStatus> logs = [];
+        List<MeasuredLag> largest = [];
+        LagHistory.Sample sample = LagHistory.Sample.Empty;
+        int count = 0;
+        for (string? from = ""; from is not null;)
+        {
+            (IReadOnlyList<CommittedOffset> page, from) = await groups.ReadOffsetPageAsync(from, ct);
+            count += page.Count;
+            List<MeasuredLag> measured = await MeasureAsync(page, logs, ct);
+            sample = History.Extend(sample, measured);
+            largest = [.. largest.Concat(measured).Where(m => m.Lag > 0).OrderByDescending(m => m.Lag).Take(OffsetsPerInterval)];
+        }
+        (_skips, _logs, _measured) = (count / OffsetsPerInterval, logs, largest);
         DateTimeOffset now = clock.GetUtcNow();
-        History.Add(now, _measured);
+        History.Add(now, sample);
         _whole = _skips > 0 ? null : new(now, LaggingGroup.Rank(_measured.Select(m => new LaggingGroup(m.Group, m.Lag)), OffsetsPerInterval));
     }
 
@@ -57,6 +62,19 @@ internal sealed class LagSampler(
         groups is null || view is not { Nodes: [var first, ..] } || first.Incarnation != me ? groups : LaggingGroup.Rank(
             groups.Concat(_measured.Where(m => view.LeaderOf(m.Partition).Node is null).Select(m => new LaggingGroup(m.Group, m.Lag))),
             options.SeriesMax);
+
+    private async Task<List<MeasuredLag>> MeasureAsync(
+        IReadOnlyList<CommittedOffset> page, Dictionary<TopicPartition, PartitionStatus> logs, CancellationToken ct)
+    {
+        // A unified server also finds the groups of other agent groups. They have a prefix, and no client of it can name them.
+        List<CommittedOffset> offsets = [.. page.Where(o => o.Offset >= 0 && !GroupName.HasPrefix(o.Group) && catalog.Contains(o.Partition))];
+        IEnumerable<TopicPartition> unread = offsets.Select(o => o.Partition).Distinct().Where(p => !logs.ContainsKey(p));
+        foreach (PartitionStatus log in await marks.ReadAsync([.. unread.Select(led.Describe)], ct))
+        {
+            logs[log.Partition] = KeepEnd(log);
+        }
+        return offsets.ConvertAll(o => new MeasuredLag(o.Group, o.Partition, logs[o.Partition].CountFrom(o.Offset)));
+    }
 
     // Only a leader knows the end of a tail. The records are still there while it is away.
     private PartitionStatus KeepEnd(PartitionStatus log) => log.LacksTail && _logs.TryGetValue(log.Partition, out PartitionStatus? before)

@@ -49,11 +49,7 @@ internal sealed class LocalServer(
     public Task<BrokerUsage> MeasureUsageAsync(CancellationToken ct) => StorageFaults.TranslateAsync(async () =>
     {
         ObjectTotals objects = await _objects.ReadAsync(ct);
-        List<CommittedOffset> offsets =
-            [.. (await groups.ListOffsetsAsync(ct)).Select(o => o with { Group = GroupName.WithoutPrefix(o.Group) })];
-        IEnumerable<PartitionStatus> known = offsets.Select(o => o.Partition).Distinct().Where(catalog.Contains).Select(led.Describe);
-        Dictionary<TopicPartition, PartitionStatus> partitions = (await marks.ReadAsync([.. known], ct)).ToDictionary(p => p.Partition);
-        GroupLag lag = GroupLag.Of(offsets, partitions.GetValueOrDefault);
+        GroupLag lag = await MeasureLagAsync(ct);
         int readers = (await groups.ListGroupsAsync(ct)).Count(group => group.ProtocolType != ServiceProtocol.ProtocolType);
         if (await TryMeasureSpaceAsync(ct) is not ({ } dead, long held))
         {
@@ -68,6 +64,24 @@ internal sealed class LocalServer(
             HeldBytes = held + dead.UnprunedBytes,
         };
     });
+
+    private async Task<GroupLag> MeasureLagAsync(CancellationToken ct)
+    {
+        GroupLag sum = default;
+        Dictionary<TopicPartition, PartitionStatus> logs = [];
+        for (string? from = ""; from is not null;)
+        {
+            (IReadOnlyList<CommittedOffset> offsets, from) = await groups.ReadOffsetPageAsync(from, ct);
+            IEnumerable<TopicPartition> unread = offsets.Select(o => o.Partition).Distinct().Where(p => catalog.Contains(p) && !logs.ContainsKey(p));
+            foreach (PartitionStatus log in await marks.ReadAsync([.. unread.Select(led.Describe)], ct))
+            {
+                logs[log.Partition] = log;
+            }
+            GroupLag lag = GroupLag.Of(offsets.Select(o => o with { Group = GroupName.WithoutPrefix(o.Group) }), logs.GetValueOrDefault);
+            sum = (lag.SlowestRecords > sum.SlowestRecords ? lag : sum) with { Records = sum.Records + lag.Records };
+        }
+        return sum;
+    }
 
     // A large manifest takes long, and a leader of the metadata that has an older version refuses the calls. Neither is a fault.
     private async Task<(DeadTotals Dead, long Held)?> TryMeasureSpaceAsync(CancellationToken ct)

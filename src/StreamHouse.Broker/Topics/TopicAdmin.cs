@@ -390,7 +390,7 @@ internal sealed partial class TopicAdmin(
         {
             throw new BrokerException(
                 BrokerErrorCode.InvalidPartitions,
-                $"A topic can have 1 to {options.PartitionsPerTopicMax} partitions, not {partitionsOfTopic}.");
+                $"A topic can have 1 to {Math.Min(options.PartitionsPerTopicMax, options.PartitionsMax)} partitions, not {partitionsOfTopic}.");
         }
         int present = catalog.PartitionCount + planned;
         if (present + (long)added > options.PartitionsMax)

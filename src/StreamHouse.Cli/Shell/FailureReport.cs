@@ -95,6 +95,8 @@ internal readonly record struct FailureReport(int ExitCode, string Message, stri
         StreamHouseErrorCode.Overloaded => "Try again later, or raise the server's limits. 'streamhouse --settings' lists them.",
         StreamHouseErrorCode.BatchTooLarge when failure.Message.Contains("a quorum topic accepts", StringComparison.Ordinal) =>
             "No setting raises this limit. Larger batches need a topic with '--durability object'.",
+        StreamHouseErrorCode.BatchTooLarge when failure.Message.Contains("decompress", StringComparison.Ordinal) =>
+            "That setting of the server rises with its memory.",
         StreamHouseErrorCode.BatchTooLarge => $"Raise the topic's limit: 'streamctl topic alter {failure.Topic ?? "NAME"} --config max.message.bytes=BYTES'.",
         StreamHouseErrorCode.DataDamaged => "Check the object with 'streamctl segment dump TOPIC --partition N --offset N'.",
         StreamHouseErrorCode.TimedOut or StreamHouseErrorCode.DeliveryTimedOut => "Check 'streamctl status' and the server's log.",

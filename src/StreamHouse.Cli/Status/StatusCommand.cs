@@ -57,7 +57,7 @@ internal static class StatusCommand
         fields.Add("memory", $"{ByteText.Format(status.TailBytes)} for records that are not yet in objects");
         if (status.DataDirectory.Length > 0 && status.Mode != "distributed")
         {
-            fields.Add("node log", $"{ByteText.Format(status.NodeLogBytes)} reserved on disk");
+            fields.Add("node log", $"{ByteText.Format(status.NodeLogBytes)} reserved on disk, without spare files");
         }
         if (status.DataDirectory.Length > 0)
         {

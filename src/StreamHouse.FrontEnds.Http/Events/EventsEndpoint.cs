@@ -172,7 +172,7 @@ internal sealed class EventsEndpoint(
     {
         try
         {
-            return await memory.ReadAsync(fetch, request, ct);
+            return await memory.ReadForStreamAsync(fetch, request, ct);
         }
         catch (BrokerException e) when (e.Code is BrokerErrorCode.Overloaded or BrokerErrorCode.TopicNotAuthorized)
         {

@@ -27,6 +27,7 @@ internal sealed class KafkaConnection
 
     // The memory that the latest request counts towards.
     private RequestMemory _memory;
+    private bool _isListing;
     private long _lastActive;
     private long _receivingSince;
     private long _finishedAt;
@@ -87,6 +88,9 @@ internal sealed class KafkaConnection
 
     /// <summary>Whether all responses are sent, and the server only waits for the client to close.</summary>
     public bool IsFinished => _isFinished;
+
+    // Nothing counts the memory of a listing before its send. So it must not wait behind other responses.
+    private bool HasRoom => _isListing ? _replies.Count == 0 : _replies.HasRoom;
 
     /// <summary>Records that bytes were sent or received.</summary>
     public void NoteActivity() => Volatile.Write(ref _lastActive, _services.Clock.GetTimestamp());
@@ -283,6 +287,7 @@ internal sealed class KafkaConnection
     {
         Client.Login.CheckSize(_frames.Api(), _frames.FrameBytes());
         _memory = _services.MemoryOf(_frames.Api());
+        _isListing = ListingMemory.IsListing(_frames.Api());
         ValueTask reserved = _memory.ReserveAsync(_frames.FrameBytes());
         return reserved.IsCompleted ? reserved : WaitAsync(reserved.AsTask());
     }
@@ -305,15 +310,15 @@ internal sealed class KafkaConnection
         NoteActivity();
         long now = Volatile.Read(ref _lastActive);
         bool mayStay = !EventLoop.IsShared || _services.Clock.GetElapsedTime(_turnBegan ??= now, now) < TurnMax;
-        return mayStay && _replies.HasRoom && TryBegin(frame, mustBeShort: EventLoop.IsShared) ? ValueTask.CompletedTask : BeginElsewhereAsync(frame);
+        return mayStay && HasRoom && TryBegin(frame, mustBeShort: EventLoop.IsShared) ? ValueTask.CompletedTask : BeginElsewhereAsync(frame);
     }
 
     private async ValueTask BeginElsewhereAsync(BufferSlice frame)
     {
         await EventLoop.LeaveAsync();
-        if (!_replies.HasRoom)
+        if (!HasRoom)
         {
-            await WaitAsync(_replies.WaitForRoomAsync());
+            await WaitAsync(_isListing ? _replies.WaitUntilDrainedAsync() : _replies.WaitForRoomAsync());
         }
         TryBegin(frame, mustBeShort: false);
     }

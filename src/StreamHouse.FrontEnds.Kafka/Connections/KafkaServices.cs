@@ -2,7 +2,9 @@ using StreamHouse.Contracts.Buffers;
 using StreamHouse.FrontEnds.Kafka.Clients;
 using StreamHouse.FrontEnds.Kafka.Dispatch;
 using StreamHouse.FrontEnds.Kafka.Frames;
+using StreamHouse.FrontEnds.Kafka.Replies;
 using StreamHouse.Kafka;
+using StreamHouse.Services.Budgets;
 
 namespace StreamHouse.FrontEnds.Kafka.Connections;
 
@@ -25,6 +27,9 @@ internal sealed record KafkaServices(
 
     /// <summary>Whether fetches wait for memory that the responses of others hold.</summary>
     public Func<bool> AreFetchesWaiting { get; init; } = static () => false;
+
+    /// <summary>Memory for long responses without records.</summary>
+    public ListingMemory Listings { get; init; } = new(new FetchMemory(Options.FetchesBytesMax, Clock));
 
     /// <summary>Logs why connections were closed.</summary>
     public ClientFaults Faults { get; } = new(Log, Clock);

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Numerics;
 using StreamHouse.Contracts.Threading;
 using StreamHouse.FrontEnds.Kafka.Clients;
 using StreamHouse.FrontEnds.Kafka.Frames;
@@ -102,7 +103,7 @@ internal sealed class ReplyWriter
                     Volatile.Write(ref _sent, 0);
                     Volatile.Write(ref _startedAt, now);
                     Volatile.Write(ref _sendingSince, now);
-                    await _transport.SendAsync(_output).ConfigureAwait(false);
+                    await SendAsync().ConfigureAwait(false);
                     _services.Metrics.Sent(_output.Bytes);
                 }
                 if (_isLastSend && IsOpen)
@@ -133,6 +134,22 @@ internal sealed class ReplyWriter
             last = IsOpen ? _sending[^1] : null;
             ReleaseSent();
         }
+    }
+
+    // A listing is always the first response of its send. The buffer grows by doubling.
+    private ValueTask SendAsync()
+    {
+        ValueTask sending = _transport.SendAsync(_output);
+        return sending.IsCompleted || !ListingMemory.IsListing(_sending[0].Api)
+            ? sending
+            : _services.Listings.HoldAsync(sending, BitOperations.RoundUpToPowerOf2((uint)_output.Fields.Length), CloseForMemory);
+    }
+
+    private void CloseForMemory()
+    {
+        _services.Metrics.Rejected();
+        _services.Faults.Report(_connection.Client, "The client did not receive a response, and others need its memory (Kafka:FetchesBytesMax).");
+        _connection.Abort();
     }
 
     // A client that gets a long response has a backlog, so it soon asks again.

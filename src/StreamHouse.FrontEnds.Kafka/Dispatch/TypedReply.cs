@@ -25,8 +25,8 @@ internal sealed class TypedReply<TResponse> : PendingReply
     private readonly RequestHeader _header;
     private readonly long _arrived;
     private readonly KafkaMetrics _metrics;
-    private readonly Task<TResponse>? _task;
-    private readonly TResponse? _response;
+    private Task<TResponse>? _task;
+    private TResponse? _response;
 
     public TypedReply(ValueTask<TResponse> response, RequestHeader header, long arrived, KafkaMetrics metrics)
     {
@@ -69,6 +69,11 @@ internal sealed class TypedReply<TResponse> : PendingReply
         }
         HasFailed = fields.Errors > errors && FetchedBytes == 0;
         _metrics.Answered(_header.ApiKey, _arrived);
+        if (Response is not IDisposable)
+        {
+            // Its objects are several times as large as its bytes, which may wait for the client.
+            (_task, _response) = (null, default);
+        }
         return ReplyKind.Answer;
     }
 

@@ -41,7 +41,10 @@ internal sealed class FetchMemory(long limitBytes, TimeProvider clock) : IFetchB
     }
 
     /// <inheritdoc/>
-    public ValueTask<int> ReserveAsync(int bytesMax, TimeSpan wait, CancellationToken ct)
+    public ValueTask<int> ReserveAsync(int bytesMax, TimeSpan wait, CancellationToken ct) => ReserveAsync(bytesMax, wait, TimeSpan.Zero, ct);
+
+    /// <summary>Reserves bytes, and waits in the queue as if the wait ended earlier by <paramref name="lead"/>.</summary>
+    public ValueTask<int> ReserveAsync(int bytesMax, TimeSpan wait, TimeSpan lead, CancellationToken ct)
     {
         wait = wait < WaitMin ? WaitMin : wait;
         LinkedListNode<Claim> claim;
@@ -51,7 +54,7 @@ internal sealed class FetchMemory(long limitBytes, TimeProvider clock) : IFetchB
             {
                 return ValueTask.FromResult(Grant(bytesMax));
             }
-            claim = Enqueue(new Claim(bytesMax, clock.GetElapsedTime(_createdAt) + wait));
+            claim = Enqueue(new Claim(bytesMax, clock.GetElapsedTime(_createdAt) + wait - lead));
         }
         return WaitAsync(claim, wait, ct);
     }

@@ -50,27 +50,12 @@ internal sealed class ResponseMemory(FetchMemory memory, TimeProvider clock) : I
 
     /// <summary>Reads records that a response will copy. A large result waits until this front end has room for it.</summary>
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.Overloaded"/>: no memory became free in time.</exception>
-    public async ValueTask<FetchResult> ReadAsync(CheckedFetch fetch, FetchRequest request, CancellationToken ct)
-    {
-        FetchResult result = await fetch.ReadAsync(request, ct);
-        int bytes = _half.Held < _half.LimitBytes && !_half.IsContested ? 0 : result.Partitions.Sum(static partition => partition.Bytes);
-        if (bytes < LargeBytes)
-        {
-            return result;
-        }
+    public ValueTask<FetchResult> ReadAsync(CheckedFetch fetch, FetchRequest request, CancellationToken ct) =>
+        ReadAsync(fetch, request, SendTimeMax + CheckInterval, ct);
 
-        // A waiting read holds no buffers.
-        result.Dispose();
-        int granted = await _half.ReserveAsync(bytes, WaitMax, ct);
-        try
-        {
-            return granted > 0 ? await fetch.ReadAsync(request, ct) : throw Refusal();
-        }
-        finally
-        {
-            _half.Release(granted);
-        }
-    }
+    /// <summary>Reads for a stream. It lets single reads go first, because hundreds of stalled streams would ask again and again.</summary>
+    public ValueTask<FetchResult> ReadForStreamAsync(CheckedFetch fetch, FetchRequest request, CancellationToken ct) =>
+        ReadAsync(fetch, request, TimeSpan.Zero, ct);
 
     /// <summary>Counts the copy of some records in a response. Dispose the result when the response is sent, and before the request ends.</summary>
     public IDisposable Hold(long bytes, HttpContext request)
@@ -111,6 +96,28 @@ internal sealed class ResponseMemory(FetchMemory memory, TimeProvider clock) : I
         int granted = await _half.ReserveAsync(1, WaitMax, ct);
         _half.Release(granted);
         return granted > 0;
+    }
+
+    private async ValueTask<FetchResult> ReadAsync(CheckedFetch fetch, FetchRequest request, TimeSpan lead, CancellationToken ct)
+    {
+        FetchResult result = await fetch.ReadAsync(request, ct);
+        int bytes = _half.Held < _half.LimitBytes && !_half.IsContested ? 0 : result.Partitions.Sum(static partition => partition.Bytes);
+        if (bytes < LargeBytes)
+        {
+            return result;
+        }
+
+        // A waiting read holds no buffers.
+        result.Dispose();
+        int granted = await _half.ReserveAsync(bytes, WaitMax, lead, ct);
+        try
+        {
+            return granted > 0 ? await fetch.ReadAsync(request, ct) : throw Refusal();
+        }
+        finally
+        {
+            _half.Release(granted);
+        }
     }
 
     private async Task WatchAsync()

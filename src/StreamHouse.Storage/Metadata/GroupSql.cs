@@ -76,17 +76,28 @@ internal static class GroupSql
                 DateTimeOffset.FromUnixTimeMilliseconds(row.Long(5))) { HasPending = row.Int(6) == 1 },
             ("@group", group));
 
-    public static List<CommittedOffset> ListOffsets(SqlSession session) =>
-        session.Query(
+    public static OffsetPage ListOffsets(SqlSession session, string from, int limit)
+    {
+        string? next = session.Query(
             """
+            SELECT group_id FROM group_offsets
+             WHERE group_id > (SELECT group_id FROM group_offsets WHERE group_id >= @from ORDER BY group_id LIMIT 1 OFFSET @limit)
+             ORDER BY group_id LIMIT 1
+            """,
+            static row => row.Text(0), ("@from", from), ("@limit", limit)).FirstOrDefault();
+        List<CommittedOffset> offsets = session.Query(
+            $"""
             SELECT g.group_id, g.topic_id, g.partition, g."offset", g.copied
               FROM group_offsets g JOIN topics t ON t.id = g.topic_id AND t.deleted_at IS NULL
-             ORDER BY g.group_id
+             WHERE g.group_id >= @from AND {(next is null ? "@next = ''" : "g.group_id < @next")} ORDER BY g.group_id
             """,
-            row => new CommittedOffset(row.Text(0), new TopicPartition(new TopicId(row.Guid(1)), row.Int(2)), row.Long(3))
+            static row => new CommittedOffset(row.Text(0), new TopicPartition(new TopicId(row.Guid(1)), row.Int(2)), row.Long(3))
             {
                 Origin = (OffsetOrigin)row.Int(4),
-            });
+            },
+            ("@from", from), ("@next", next ?? ""));
+        return new OffsetPage(offsets, next);
+    }
 
     public static bool DeleteOffsets(SqlSession session, string group, IReadOnlyCollection<TopicPartition> partitions)
     {

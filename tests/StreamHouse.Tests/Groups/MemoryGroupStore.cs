@@ -68,6 +68,8 @@ internal sealed class MemoryGroupStore : IGroupStore
         }
     }
 
+    public async Task<OffsetPage> ListOffsetPageAsync(string from, int limit, CancellationToken ct) => new(await ListOffsetsAsync(ct), null);
+
     public async Task DeleteOffsetsAsync(
         string group, IReadOnlyCollection<TopicPartition> partitions, CancellationToken ct, CoordinatorLease? lease = null)
     {

@@ -14,7 +14,7 @@ public sealed class LagHistoryTests
         LagHistory history = new(seriesMax: 10);
         for (int i = 0; i < LagHistory.SamplesMax + 50; i++)
         {
-            history.Add(At(i), [Lag("g", Orders, 0, i), Lag("g", Orders, 1, 1000)]);
+            Add(history, At(i), [Lag("g", Orders, 0, i), Lag("g", Orders, 1, 1000)]);
         }
 
         LagSamples read = history.Read("g", [new(Orders, 0)], _ => true);
@@ -29,8 +29,8 @@ public sealed class LagHistoryTests
     public void Above_the_limit_the_highest_peaks_stay_and_the_total_is_still_whole()
     {
         LagHistory history = new(seriesMax: 2);
-        history.Add(At(1), [Lag("g", Orders, 0, 100), Lag("g", Orders, 1, 2), Lag("g", Orders, 2, 1)]);
-        history.Add(At(2), [Lag("g", Orders, 0, 0), Lag("g", Orders, 1, 2), Lag("g", Orders, 2, 7)]);
+        Add(history, At(1), [Lag("g", Orders, 0, 100), Lag("g", Orders, 1, 2), Lag("g", Orders, 2, 1)]);
+        Add(history, At(2), [Lag("g", Orders, 0, 0), Lag("g", Orders, 1, 2), Lag("g", Orders, 2, 7)]);
 
         LagSamples read = history.Read("g", [new(Orders, 0), new(Orders, 1), new(Orders, 2)], _ => true);
 
@@ -42,7 +42,7 @@ public sealed class LagHistoryTests
     public void Total_counts_only_the_chosen_topics_of_the_group()
     {
         LagHistory history = new(seriesMax: 10);
-        history.Add(At(1), [Lag("g", Orders, 0, 1), Lag("g", Secret, 0, 10), Lag("other", Orders, 0, 100)]);
+        Add(history, At(1), [Lag("g", Orders, 0, 1), Lag("g", Secret, 0, 10), Lag("other", Orders, 0, 100)]);
 
         history.Read("g", [], topic => topic == Orders).Total.ShouldBe([1]);
     }
@@ -51,15 +51,19 @@ public sealed class LagHistoryTests
     public void Group_that_is_deleted_and_used_again_starts_a_new_history()
     {
         LagHistory history = new(seriesMax: 10);
-        history.Add(At(1), [Lag("g", Orders, 0, 5)]);
-        history.Add(At(2), []);
+        Add(history, At(1), [Lag("g", Orders, 0, 5)]);
+        Add(history, At(2), []);
         history.Read("g", [], _ => true).TimesMs.ShouldBeEmpty();
-        history.Add(At(3), [Lag("g", Orders, 0, 7)]);
+        Add(history, At(3), [Lag("g", Orders, 0, 7)]);
 
         history.Read("g", [], _ => true).TimesMs.ShouldBe([3]);
     }
 
     private static DateTimeOffset At(long ms) => DateTimeOffset.FromUnixTimeMilliseconds(ms);
+
+    // Each group is a page of its own.
+    private static void Add(LagHistory history, DateTimeOffset time, MeasuredLag[] measured) =>
+        history.Add(time, measured.GroupBy(m => m.Group).Aggregate(LagHistory.Sample.Empty, (sample, page) => history.Extend(sample, [.. page])));
 
     private static MeasuredLag Lag(string group, TopicId topic, int partition, long lag) => new(group, new(topic, partition), lag);
 }

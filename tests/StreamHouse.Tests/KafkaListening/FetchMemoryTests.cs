@@ -60,6 +60,21 @@ public sealed class FetchMemoryTests
     }
 
     [Fact]
+    public async Task A_read_with_a_lead_passes_those_that_have_waited_longer()
+    {
+        await FillAsync();
+        using CancellationTokenSource end = new();
+        Task<int> stream = _memory.ReserveAsync(10, Long, end.Token).AsTask();
+        Task<int> single = _memory.ReserveAsync(10, Long, lead: Long, CancellationToken.None).AsTask();
+
+        _memory.Release(Batch);
+
+        (await single).ShouldBe(Batch);
+        stream.IsCompleted.ShouldBeFalse();
+        await end.CancelAsync();
+    }
+
+    [Fact]
     public async Task Fetch_whose_client_is_gone_leaves_the_queue()
     {
         await FillAsync();

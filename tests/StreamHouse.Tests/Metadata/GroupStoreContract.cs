@@ -58,6 +58,23 @@ public abstract class GroupStoreContract : MetadataStoreContract
     }
 
     [Fact]
+    public async Task A_page_of_offsets_ends_with_the_whole_group_that_passes_its_limit()
+    {
+        TopicDescription topic = await CreateTopicAsync(partitions: 2);
+        foreach (string group in (string[])["c", "a", "b"])
+        {
+            await Store.CommitOffsetsAsync(group, [new(new(topic.Id, 0), 1, -1, null, When), new(new(topic.Id, 1), 2, -1, null, When)], Ct);
+        }
+
+        OffsetPage first = await Store.ListOffsetPageAsync("", 2, Ct);
+        OffsetPage last = await Store.ListOffsetPageAsync(first.Next!, 2, Ct);
+
+        first.Offsets.Select(o => o.Group).ShouldBe(["a", "a", "b", "b"]);
+        last.Offsets.Select(o => o.Group).ShouldBe(["c", "c"]);
+        last.Next.ShouldBeNull();
+    }
+
+    [Fact]
     public async Task Offsets_of_all_groups_are_listed_by_group_without_deleted_topics()
     {
         TopicDescription topic = await CreateTopicAsync(partitions: 2);

@@ -24,6 +24,15 @@ public sealed class ServerSettingsTests : IDisposable
     }
 
     [Fact]
+    public void An_erasure_time_that_the_checkpoints_outlast_is_refused()
+    {
+        TryRead(["--set", "Lifecycle:EraseWithin=10m"], []).Error.ShouldContain("Lifecycle:EraseWithin must be at least 40m");
+
+        Read(["--set", "Lifecycle:EraseWithin=40m"]);
+        Read(["--set", "Lifecycle:DeleteDelay=7d"]);
+    }
+
+    [Fact]
     public void Command_line_wins_over_environment_and_environment_over_the_file()
     {
         string file = Write("""{ "GrpcPort": 1, "HttpPort": 2, /* why not */ "DataDir": "from-file", }""");

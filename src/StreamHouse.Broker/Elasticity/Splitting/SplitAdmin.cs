@@ -144,8 +144,8 @@ internal sealed class SplitAdmin(
                 name => name.EndsWith("-changelog", StringComparison.Ordinal) || name.EndsWith("-repartition", StringComparison.Ordinal)),
         ];
         HashSet<string> stopped = [.. (await _groups.ListGroupsAsync(ct)).Where(StoredReaders.WasStreams).Select(group => group.Group)];
-        bool isRead = readers.Exists(StoredReaders.IsStreams) || (internals.Length + stopped.Count > 0 && (await _groups.ListOffsetsAsync(ct))
-            .Where(offset => offset.Partition.Topic == topic.Id).Select(offset => offset.Group).Distinct()
+        bool isRead = readers.Exists(StoredReaders.IsStreams) || (internals.Length + stopped.Count > 0
+            && (await _groups.FindOffsetsAsync(offset => offset.Partition.Topic == topic.Id, ct)).Select(offset => offset.Group).Distinct()
             .Any(id => stopped.Contains(id) || Array.Exists(internals, name => name.StartsWith($"{id}-", StringComparison.Ordinal))));
         return !isRead ? null : "Kafka Streams reads it. Its joins and its state need the present number of partitions. "
             + "If the application is gone for good, delete its group.";

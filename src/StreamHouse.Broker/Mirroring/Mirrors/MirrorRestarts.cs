@@ -140,7 +140,7 @@ internal sealed class MirrorRestarts(
     {
         Invariant.Check(kept.Index().All(k => k.Index == k.Item.Partition), "Each partition has one range of kept offsets.", services.Loops.Latch);
         bool dropsAll = restart != Restart.InPlace && !services.IsUpgraded();
-        ILookup<bool, CommittedOffset> byMove = (await Groups.ListOffsetsAsync(ct)).Where(o => o.Partition.Topic == topic && o.Offset >= 0)
+        ILookup<bool, CommittedOffset> byMove = (await Groups.FindOffsetsAsync(o => o.Partition.Topic == topic && o.Offset >= 0, ct))
             .ToLookup(o => dropsAll || o.Offset > (kept.ElementAtOrDefault(o.Partition.Partition)?.Max ?? -1));
         string back = dropsAll ? "A server has an older version. Unless the source has offsets for them, these groups have none"
             : restart == Restart.Reset ? "The source has another history. Unless it has offsets for them, these groups begin at its log start"

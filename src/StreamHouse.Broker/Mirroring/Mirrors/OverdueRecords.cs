@@ -75,7 +75,8 @@ internal sealed class OverdueRecords(LinkServices services, IPartitions partitio
         }
         int prefix = AgentGroupStore.PrefixOf(services.AgentGroup).Length;
         ILookup<TopicPartition, (string Group, long Offset)> offsets =
-            (await new AgentGroupStore(services.Metadata, services.AgentGroup).ListOffsetsAsync(ct)).Select(o => (o.Partition, o.Group, o.Offset))
+            (await new AgentGroupStore(services.Metadata, services.AgentGroup).FindOffsetsAsync(o => o.Partition.Topic == id, ct))
+            .Select(o => (o.Partition, o.Group, o.Offset))
             .Concat(last.Select(o => (o.Partition, Group: o.Group[prefix..], o.Offset)))
             .Concat((await services.ListQueuesAsync(ct)).Select(q => (q.Partition, Group: GroupName.WithoutPrefix(q.Group), Offset: q.StartOffset)))
             .Where(o => o.Partition.Topic == id && o.Offset >= 0).ToLookup(o => o.Partition, o => (o.Group, o.Offset));

@@ -76,8 +76,7 @@ internal sealed class SourceGroups
     {
         Dictionary<TopicId, StoredMirror> byTopic = _targets.ToDictionary(m => m.Topic);
         Stored.AddRange(
-            (await new AgentGroupStore(_services.Metadata, _services.AgentGroup).ListOffsetsAsync(ct))
-            .Where(o => byTopic.ContainsKey(o.Partition.Topic)));
+            await new AgentGroupStore(_services.Metadata, _services.AgentGroup).FindOffsetsAsync(o => byTopic.ContainsKey(o.Partition.Topic), ct));
         ILookup<string, TopicPartition> stored = Stored.Where(o => _services.IsUpgraded() && Chooses(byTopic[o.Partition.Topic], o.Group))
             .ToLookup(o => o.Group, o => o.Partition);
         HashSet<string> copied = [.. Stored.Where(o => o.Origin == OffsetOrigin.Copied).Select(o => o.Group)];

@@ -52,6 +52,9 @@ internal sealed partial class SimMetadataStore(SimDatabase database, SimProcess 
     public Task<IReadOnlyList<CommittedOffset>> ListOffsetsAsync(CancellationToken ct) =>
         CallAsync(nameof(ListOffsetsAsync), s => s.ListOffsetsAsync(ct), ct);
 
+    public Task<OffsetPage> ListOffsetPageAsync(string from, int limit, CancellationToken ct) =>
+        CallAsync(nameof(ListOffsetPageAsync), s => s.ListOffsetPageAsync(from, limit, ct), ct);
+
     public Task DeleteOffsetsAsync(
         string group, IReadOnlyCollection<TopicPartition> partitions, CancellationToken ct, CoordinatorLease? lease = null) =>
         CallAsync(nameof(DeleteOffsetsAsync), s => s.DeleteOffsetsAsync(group, partitions, ct, database.Mutated.Required(lease)), ct);
