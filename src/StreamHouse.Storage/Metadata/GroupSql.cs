@@ -76,7 +76,9 @@ internal static class GroupSql
                 DateTimeOffset.FromUnixTimeMilliseconds(row.Long(5))) { HasPending = row.Int(6) == 1 },
             ("@group", group));
 
-    public static OffsetPage ListOffsets(SqlSession session, string from, int limit)
+    public static IReadOnlyList<CommittedOffset> ListOffsets(SqlSession session) => ListOffsetPage(session, "", int.MaxValue).Offsets;
+
+    public static OffsetPage ListOffsetPage(SqlSession session, string from, int limit)
     {
         string? next = session.Query(
             """

@@ -461,11 +461,11 @@ public sealed partial class SqlMetadataStore : IMetadataStore, IOwnerStore, IAcc
         await _sql.ReadAsync(s => GroupSql.Fetch(s, group), ct);
 
     /// <inheritdoc/>
-    public async Task<IReadOnlyList<CommittedOffset>> ListOffsetsAsync(CancellationToken ct) => (await ListOffsetPageAsync("", int.MaxValue, ct)).Offsets;
+    public async Task<IReadOnlyList<CommittedOffset>> ListOffsetsAsync(CancellationToken ct) => await _sql.ReadAsync(GroupSql.ListOffsets, ct);
 
     /// <inheritdoc/>
     public Task<OffsetPage> ListOffsetPageAsync(string from, int limit, CancellationToken ct) =>
-        _sql.ReadAsync(s => GroupSql.ListOffsets(s, from, limit), ct);
+        _sql.ReadAsync(s => GroupSql.ListOffsetPage(s, from, limit), ct);
 
     /// <inheritdoc/>
     public Task DeleteOffsetsAsync(
