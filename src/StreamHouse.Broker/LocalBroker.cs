@@ -212,6 +212,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         }
         _core.Pinned.DropIdle();
         ProducerLimit.Enforce(Engine.Led.All, _core.Memory.Options.ProducersMax);
+        Engine.Led.ForgetRefusals(Topics);
         _role.DropUnused();
         Peer.DropUnused();
         Buffers.DropIdle();

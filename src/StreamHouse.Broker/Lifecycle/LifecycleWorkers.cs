@@ -23,6 +23,7 @@ internal sealed class LifecycleWorkers : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly MaintenanceLease? _lease;
     private readonly ObjectCollector _collector;
+    private readonly DeletedGroupSweep _deletedGroups;
     private readonly AsyncGate _collecting = new(1);
     private readonly Func<CancellationToken, Task> _prune;
     private readonly Task[] _loops;
@@ -50,6 +51,7 @@ internal sealed class LifecycleWorkers : IAsyncDisposable
             ForgetTopics = ports.Metadata.ForgetDeletedTopicsAsync,
             IsUrgent = () => _isUrgent,
         };
+        _deletedGroups = new DeletedGroupSweep(ports.Metadata, partitions, ports.Clock);
         _prune = retention.PruneAsync;
         _loops =
         [
@@ -118,6 +120,7 @@ internal sealed class LifecycleWorkers : IAsyncDisposable
         if (await TryHoldAsync(ct))
         {
             await CollectAsync(isUrgent: false, ct);
+            await _deletedGroups.RunIfDueAsync(ct);
         }
     }
 

@@ -15,6 +15,9 @@ internal sealed class LogFileInUse(string name, ILogFile file, LogFileHeader hea
     /// <summary>For each group with batches in this file that are not tiered: the end offset of the last one.</summary>
     public Dictionary<long, long> Pins { get; } = [];
 
+    /// <summary>The groups with batches in this file, tiered or not.</summary>
+    public HashSet<long> Groups { get; } = [];
+
     /// <summary>Bytes left for batches. The last block is reserved for the frame that the writer syncs when the log is idle.</summary>
     public int Room => (int)Header.Length - Used - LogLayout.BlockBytes;
 }

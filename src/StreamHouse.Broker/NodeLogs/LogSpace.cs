@@ -9,6 +9,7 @@ internal sealed class LogSpace
     private readonly List<LogFileInUse> _files;
     private readonly HashSet<long> _dropped = [];
     private LogFileInUse? _next;
+    private LogFileInUse? _retiring;
     private long _promised;
     private int _promises;
     private int _largestPromise;
@@ -135,6 +136,7 @@ internal sealed class LogSpace
             {
                 NodeLogEntry entry = entries[i];
                 _promised -= LogLayout.FrameBytesAlone(entry.Batch.Length);
+                Active.Groups.Add(entry.Group);
                 if (!_dropped.Contains(entry.Group))
                 {
                     Active.Pins[entry.Group] = entry.BaseOffset + entry.Count;
@@ -254,20 +256,29 @@ internal sealed class LogSpace
         }
     }
 
+    /// <summary>Whether a recovery could meet a batch of a group that gets no further appends.</summary>
+    public bool MayHold(long group)
+    {
+        lock (_gate)
+        {
+            return _dropped.Contains(group) || _retiring?.Groups.Contains(group) == true || _files.Exists(file => file.Groups.Contains(group));
+        }
+    }
+
     /// <summary>
     /// Removes the oldest file if no data pins it. Only the oldest one: file numbers stay consecutive, so that recovery notices a missing file.
+    /// The caller retires it before the next call.
     /// </summary>
     public LogFileInUse? TakeFree()
     {
         lock (_gate)
         {
-            if (!OldestIsFree)
+            _retiring = OldestIsFree ? _files[0] : null;
+            if (_retiring is not null)
             {
-                return null;
+                _files.RemoveAt(0);
             }
-            LogFileInUse file = _files[0];
-            _files.RemoveAt(0);
-            return file;
+            return _retiring;
         }
     }
 

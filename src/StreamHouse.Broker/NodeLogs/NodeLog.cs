@@ -126,6 +126,13 @@ public sealed class NodeLog : IAsyncDisposable
         options.Validate();
         RecoveredLog recovered = await new LogRecoverer(device, options, recoveredBytesMax, clusterId, groups, pool, random, logger).RunAsync(ct);
         HashSet<long> met = [.. recovered.LastIndexes.Keys];
+
+        // Files go in their order, so the last one stands for all.
+        recovered.Files[^1].Groups.UnionWith(met);
+        foreach (long group in met.Where(group => groups[group].Deleted))
+        {
+            recovered.LastIndexes.Remove(group);
+        }
         return new NodeLogRecovery(new NodeLog(device, options, recovered, clock, metrics, pool.Latch, logger), recovered.Groups, met);
     }
 
@@ -152,6 +159,9 @@ public sealed class NodeLog : IAsyncDisposable
 
     /// <summary>Records the calls of <see cref="MarkTiered"/> soon, even if no batch follows. Recovery then notices old metadata.</summary>
     internal void WriteHints() => _writer.WriteHints();
+
+    /// <inheritdoc cref="LogSpace.MayHold"/>
+    internal bool MayHold(long group) => _space.MayHold(group);
 
     /// <summary>Has the present files deleted once their batches are tiered.</summary>
     internal void BeginErasure()

@@ -150,13 +150,22 @@ internal sealed class LedPartitions(
         foreach (TopicPartition partition in PartitionsOf(topic))
         {
             Find(partition)?.Close(BrokerErrorCode.UnknownTopic, $"Topic '{topic.Name}' was deleted.");
-            if (_logGroups.TryRemove(partition, out long group))
+            if (_logGroups.TryGetValue(partition, out long group))
             {
+                // In this order, FilterAbsentFromLog always finds a group with waiting batches.
                 services.NodeLog.MarkTiered(group, long.MaxValue);
+                _logGroups.TryRemove(partition, out _);
             }
             _refused.TryRemove(partition, out _);
         }
         services.Memory.WakeWaiters();
+    }
+
+    /// <summary>Returns those groups of deleted topics that have no batch in the node log, and will get none.</summary>
+    public List<long> FilterAbsentFromLog(IEnumerable<long> deleted)
+    {
+        HashSet<long> open = [.. _logGroups.Values];
+        return [.. deleted.Where(group => !open.Contains(group) && !services.NodeLog.MayHold(group))];
     }
 
     /// <summary>Refuses a batch for a partition that this process does not lead, and remembers it for the batches that follow.</summary>
@@ -164,6 +173,18 @@ internal sealed class LedPartitions(
     {
         RefusedOf(request.Partition).Add(request.Batch.Span, refusal);
         return Task.FromResult(refusal);
+    }
+
+    /// <summary>Forgets old refusals for unknown topics. A batch can arrive after <see cref="CloseDeleted"/>.</summary>
+    public void ForgetRefusals(ITopicCatalog topics)
+    {
+        foreach ((TopicPartition partition, RefusedSequences refused) in _refused)
+        {
+            if (refused.IsOutdated && Find(partition) is null && topics.Find(partition.Topic) is null)
+            {
+                _refused.TryRemove(partition, out _);
+            }
+        }
     }
 
     /// <summary>Notes that another process has refused an earlier batch of a producer.</summary>

@@ -28,10 +28,14 @@ internal sealed class RefusedSequences(int producersMax, TimeProvider clock)
     private readonly Lock _lock = new();
     private readonly Dictionary<long, Refused> _lowest = [];
     private readonly Queue<(long ProducerId, long Since)> _byTime = new();
+    private long _addedAt = clock.GetTimestamp();
     private int _count;
 
     /// <summary>Whether nothing is remembered. Then appends need no lock.</summary>
     public bool IsEmpty => Volatile.Read(ref _count) == 0;
+
+    /// <summary>Whether all producers have given up the batches that it may remember.</summary>
+    public bool IsOutdated => clock.GetElapsedTime(Volatile.Read(ref _addedAt)) > KeptFor;
 
     /// <summary>Remembers a refused batch if its producer is idempotent. The batch may be invalid.</summary>
     public void Add(ReadOnlySpan<byte> batch, in AppendResult refusal)
@@ -45,6 +49,7 @@ internal sealed class RefusedSequences(int producersMax, TimeProvider clock)
     /// <summary>Remembers a refused batch, unless an earlier one of its producer is remembered.</summary>
     public void Add(in ProducerStamp stamp, in AppendResult refusal)
     {
+        Volatile.Write(ref _addedAt, clock.GetTimestamp());
         if (stamp.MarkerNumber is not null)
         {
             return; // a marker has no sequence, so it leaves no gap

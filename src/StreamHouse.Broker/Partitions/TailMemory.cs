@@ -49,6 +49,15 @@ public sealed record TailOptions
 /// </summary>
 internal sealed class TailMemory(TailOptions options)
 {
+    /// <summary>So many tiered batches may stay, whatever the limit.</summary>
+    public const int RetainedBatchesMin = 16_384;
+
+    /// <summary>
+    /// A batch also takes about 100 bytes outside its buffer, which is more than a marker has. So smaller batches use up the limit as if they had this
+    /// size.
+    /// </summary>
+    public const int RetainedBatchBytesMin = 512;
+
     private const int IdleRounds = 6;
 
     private readonly Lock _retainedLock = new();
@@ -59,6 +68,7 @@ internal sealed class TailMemory(TailOptions options)
     private long _untieredBatchBytes;
     private long _admittedBytes;
     private long _totalBytes;
+    private long _retainedBatches;
     private long _waitingBytes;
     private int _waitingAppends;
     private int _roundsWithoutUpload;
@@ -130,15 +140,17 @@ internal sealed class TailMemory(TailOptions options)
     /// <summary>Counts a batch as tiered: it stays in memory for readers only.</summary>
     public void MarkTiered(SharedBuffer buffer)
     {
+        Interlocked.Increment(ref _retainedBatches);
         if (Interlocked.Decrement(ref buffer.UntieredBatches) == 0)
         {
             Interlocked.Add(ref _untieredBytes, -buffer.Capacity);
         }
     }
 
-    /// <summary>Stops counting a batch that has left its tail.</summary>
+    /// <summary>Stops counting a tiered batch that has left its tail.</summary>
     public void Remove(SharedBuffer buffer)
     {
+        Interlocked.Decrement(ref _retainedBatches);
         if (Interlocked.Decrement(ref buffer.TailBatches) == 0)
         {
             Interlocked.Add(ref _totalBytes, -buffer.Capacity);
@@ -239,7 +251,8 @@ internal sealed class TailMemory(TailOptions options)
 
     private void EvictDownTo(long bytesMax)
     {
-        while (TotalBytes - UntieredBytes > bytesMax)
+        long batchesMax = Math.Max(RetainedBatchesMin, bytesMax / RetainedBatchBytesMin);
+        while (TotalBytes - UntieredBytes > bytesMax || Volatile.Read(ref _retainedBatches) > batchesMax)
         {
             RetainedBatches oldest;
             lock (_retainedLock)

@@ -7,6 +7,9 @@ namespace StreamHouse.Storage.Metadata;
 /// <summary>Transactions on <c>segments</c>, <c>leader_epochs</c> and the offsets of <c>partition_leases</c>.</summary>
 internal static class ManifestSql
 {
+    /// <summary>A late commit of a former leader is judged by the epochs that follow its own, even below the log start.</summary>
+    public const long EpochsKept = 100;
+
     /// <summary>The columns that <see cref="Map"/> reads, of <c>segments s</c> and <c>objects o</c>.</summary>
     public const string Columns =
         """
@@ -77,6 +80,20 @@ internal static class ManifestSql
         "SELECT producers FROM segments WHERE object_id = @object AND topic_id = @topic AND partition = @partition AND producers IS NOT NULL",
         static row => row.Bytes(0), ("@object", slice.ObjectId), ("@topic", slice.Partition.Topic.Value), ("@partition", slice.Partition.Partition))
         .FirstOrDefault();
+
+    /// <summary>Removes the epochs that have ended below their partition's log start, and at least <see cref="EpochsKept"/> epochs ago.</summary>
+    public static void PruneEpochs(SqlSession session, int limit) => session.ExecuteMany(
+        "DELETE FROM leader_epochs WHERE topic_id = @topic AND partition = @partition AND epoch = @epoch",
+        session.Query(
+            """
+            SELECT e.topic_id, e.partition, e.epoch FROM partition_leases l CROSS JOIN leader_epochs e
+             WHERE l.epoch > @kept AND l.log_start_offset > 0 AND e.topic_id = l.topic_id AND e.partition = l.partition AND e.epoch < (
+                   SELECT max(n.epoch) FROM leader_epochs n
+                    WHERE n.topic_id = l.topic_id AND n.partition = l.partition AND n.epoch <= l.epoch - @kept AND n.start_offset < l.log_start_offset)
+             LIMIT @limit
+            """,
+            static row => (row.Guid(0), row.Int(1), row.Long(2)), ("@kept", EpochsKept), ("@limit", limit)),
+        ["@topic", "@partition", "@epoch"], static (row, values) => (values[0], values[1], values[2]) = row);
 
     public static List<LeaderEpochRow> ListEpochs(SqlSession session, TopicPartition partition) =>
         session.Query(

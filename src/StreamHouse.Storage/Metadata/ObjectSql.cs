@@ -50,6 +50,8 @@ internal static class ObjectSql
         ReleaseUnused(session, [.. removed, .. unshared]);
         session.ExecuteMany("UPDATE objects SET shared_until = NULL WHERE id = @id", unshared, ["@id"], BindId);
         PartitionTransactionSql.Prune(session, limit);
+        ManifestSql.PruneEpochs(session, limit);
+        UsageSql.Prune(session);
 
         // Record the groups, so that a later start can drop their node-log entries. Leases without a node log have no such entries.
         foreach (Guid topic in session.Query(FinishedTopics, row => row.Guid(0)))

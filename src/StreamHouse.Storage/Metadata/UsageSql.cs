@@ -37,9 +37,18 @@ internal static class UsageSql
                 cross_zone_bytes = topic_usage.cross_zone_bytes + excluded.cross_zone_bytes
             """,
             ("@hour", hour), ("@rows", $"[{string.Join(',', rows)}]"));
-        session.Execute("DELETE FROM topic_usage WHERE hour < @oldest", ("@oldest", hour - CostReport.HoursMax));
-        session.Execute("DELETE FROM usage_reports WHERE hour < @oldest", ("@oldest", hour - CostReport.HoursMax));
+        DeleteBefore(session, hour - CostReport.HoursMax);
         return true;
+    }
+
+    /// <summary>Removes the hours that no cost report can ask for. Idle servers add no usage, so they would keep them.</summary>
+    public static void Prune(SqlSession session)
+    {
+        long oldest = (Now(session) / HourMs) - CostReport.HoursMax;
+        if (session.Scalar("SELECT 1 FROM topic_usage WHERE hour < @oldest LIMIT 1", ("@oldest", oldest)) is not null)
+        {
+            DeleteBefore(session, oldest);
+        }
     }
 
     public static UsagePeriod Read(SqlSession session, string? agentGroup, int hours)
@@ -77,6 +86,13 @@ internal static class UsageSql
             static row => (new CommittedOffset(row.Text(0), new TopicPartition(new TopicId(row.Guid(1)), row.Int(2)), row.Long(3)), row.Long(4)),
             ("@holder", holder), ("@limit", limit));
         return (rows.ConvertAll(static r => r.Offset), rows.Count == 0 ? 0 : rows[0].Total);
+    }
+
+    private static void DeleteBefore(SqlSession session, long hour)
+    {
+        // Add locks its reporter's row before the usage. The same order avoids deadlocks.
+        session.Execute("DELETE FROM usage_reports WHERE hour < @oldest", ("@oldest", hour));
+        session.Execute("DELETE FROM topic_usage WHERE hour < @oldest", ("@oldest", hour));
     }
 
     private static long Now(SqlSession session) => session.Scalar($"SELECT {session.Dialect.Now}")!.Value;

@@ -13,6 +13,8 @@ internal sealed class BalanceScenario : Scenario
 {
     public override string Name => "balance";
 
+    public override bool AuditsLeftovers(ulong seed) => true;
+
     public override async Task RunAsync(SimRun run)
     {
         using BalanceRun balance = new(run);
@@ -39,6 +41,7 @@ internal sealed class BalanceScenario : Scenario
         // With four agents and three replicas, the loads cannot always be even. But they must improve.
         await balance.SettleAsync(agents < 4 ? 1.2 : skew * 0.9);
         await balance.FinishAsync();
+        await run.AuditLeftoversAsync();
     }
 
     private static void KillWithPlans(SimRun run, BalanceRun balance)

@@ -35,6 +35,8 @@ internal sealed class ColdFleet : Scenario
 
     public override string Name => Title;
 
+    public override bool AuditsLeftovers(ulong seed) => true;
+
     public override async Task RunAsync(SimRun run)
     {
         SimNode[] entrances = await StartAsync(run, apiServers: run.Random.Between(0, 1), coldServers: run.Random.Between(1, 2));

@@ -33,6 +33,9 @@ internal sealed class SimKernel
     /// <summary>Virtual time since the start.</summary>
     public TimeSpan Now => TimeSpan.FromTicks(_nowTicks);
 
+    /// <summary>The part of <see cref="Now"/> that has passed in leaps.</summary>
+    public TimeSpan Leapt { get; private set; }
+
     /// <summary>The generator from which the parts of the world fork theirs, in a fixed order.</summary>
     public SimRandom Random { get; }
 
@@ -98,6 +101,16 @@ internal sealed class SimKernel
         return done.Task;
     }
 
+    /// <summary>Moves all clocks ahead at once, as if the whole world had been suspended. All timers of that time are due together.</summary>
+    public void Leap(TimeSpan time)
+    {
+        Trace.Add("kernel", $"leaps by {time}");
+        _nowTicks += time.Ticks;
+        Leapt += time;
+    }
+
+    public IEnumerable<SimTimer> TimersOf(SimProcess process) => _timers.All.Where(timer => timer.Process == process);
+
     internal void Arm(SimTimer timer, long delayTicks)
     {
         (timer.Due, timer.Sequence) = (_nowTicks + Math.Max(0, delayTicks), _sequence++);
@@ -152,7 +165,7 @@ internal sealed class SimKernel
                 RunOne();
                 AfterStep?.Invoke();
             }
-            if (Steps > stepsMax || Now > timeMax)
+            if (Steps > stepsMax || Now - Leapt > timeMax)
             {
                 throw new SimulationStuckException($"No end after {Steps} steps; it is {Now}.");
             }

@@ -6,6 +6,8 @@ internal sealed class TimerQueue
     private SimTimer[] _heap = new SimTimer[256];
     private int _count;
 
+    public IEnumerable<SimTimer> All => _heap.Take(_count);
+
     /// <summary>Returns the next timer; false if there is none.</summary>
     public bool TryPeek(out SimTimer first)
     {

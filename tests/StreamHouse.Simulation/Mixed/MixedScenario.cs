@@ -30,6 +30,8 @@ internal sealed class MixedScenario(string name = "mixed", Feature[]? only = nul
 
     public override string Name => name;
 
+    public override bool AuditsLeftovers(ulong seed) => true;
+
     public override async Task RunAsync(SimRun run)
     {
         HashSet<Feature> features = only?.ToHashSet() ?? Choose(run.Random);
@@ -54,6 +56,9 @@ internal sealed class MixedScenario(string name = "mixed", Feature[]? only = nul
         stage.Sites.ForEach(site => site.Start());
         using Operator person = new(stage);
         await person.RunAsync(features);
+        run.Leftovers = stage.IsDamaged ? null : run.Leftovers;
+        await (run.Leftovers is null ? Task.CompletedTask : person.CloseAsync());
+        await run.AuditLeftoversAsync();
     }
 
     // A Raft cluster costs most, so few runs have one. Those have several of its features.

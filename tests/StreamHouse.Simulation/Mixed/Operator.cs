@@ -44,6 +44,16 @@ internal sealed class Operator : IDisposable
         await (_stage.IsDamaged ? Task.CompletedTask : FinishAsync());
     }
 
+    /// <summary>Stops all applications, and corrects the clocks.</summary>
+    public async Task CloseAsync()
+    {
+        foreach (Site site in _stage.Sites)
+        {
+            await _stage.StopApplicationsAsync(site);
+        }
+        await _nodes.CorrectClocksAsync();
+    }
+
     public void Dispose() => _copies.Dispose();
 
     private IEnumerable<Step> StepsOf(Feature feature) => feature switch

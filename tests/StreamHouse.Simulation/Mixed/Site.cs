@@ -22,7 +22,7 @@ internal sealed class Site(SimRegions all, SimRegion region, IReadOnlySet<Featur
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
 
-    private static readonly BrokerOptions Options = EngineOptions.Small with
+    private static readonly BrokerOptions Hasty = EngineOptions.Small with
     {
         LocalUploads = EngineOptions.Small.LocalUploads with { FlushInterval = TimeSpan.FromSeconds(2) },
         Regions = new() { SyncInterval = TimeSpan.FromSeconds(1) },
@@ -31,11 +31,11 @@ internal sealed class Site(SimRegions all, SimRegion region, IReadOnlySet<Featur
         Lifecycle = EngineOptions.Small.Lifecycle with { RetentionInterval = TimeSpan.FromSeconds(2) },
     };
 
-    private readonly BrokerOptions _options = !features.Contains(Feature.Compaction) ? Options
-        : Options with { Compaction = new() { Interval = TimeSpan.FromSeconds(1), DirtyBytesMin = 0 } };
-
     private readonly SimRandom _random = region.World.Kernel.Random.Fork();
     private readonly Dictionary<string, int> _routes = [];
+
+    public BrokerOptions Options { get; init; } = !features.Contains(Feature.Compaction) ? Hasty
+        : Hasty with { Compaction = new() { Interval = TimeSpan.FromSeconds(1), DirtyBytesMin = 0 } };
 
     public string Name => region.Name;
 
@@ -80,7 +80,7 @@ internal sealed class Site(SimRegions all, SimRegion region, IReadOnlySet<Featur
         }
         for (int i = Durability switch { Durability.Local => 1, Durability.Object => 2, _ => 0 }; i > 0; i--)
         {
-            SimNode node = World.AddNode(_options, IsSingle ? null : MembershipOf);
+            SimNode node = World.AddNode(Options, IsSingle ? null : MembershipOf);
             node.AddPorts =
                 ports => AddPorts(node, ports) with { Exports = new TableExports(World.Database.Executor.ReadAsync, key: null, ports.Clock) };
         }
@@ -100,7 +100,7 @@ internal sealed class Site(SimRegions all, SimRegion region, IReadOnlySet<Featur
     public SimNode AddMachine()
     {
         SimMachine machine = Cluster!.Add();
-        SimNode node = machine.Engine = World.AddNode(_options, MembershipOf);
+        SimNode node = machine.Engine = World.AddNode(Options, MembershipOf);
 
         // A slow repair leaves time to wipe the next disk too early. A leave or a growth would only take long.
         int repairRate = features.Overlaps([Feature.Replace, Feature.Grow]) ? 64 << 20 : 8 << 10;

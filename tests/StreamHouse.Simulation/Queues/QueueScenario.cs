@@ -15,6 +15,8 @@ internal sealed class QueueScenario : Scenario
 {
     public override string Name => "queues";
 
+    public override bool AuditsLeftovers(ulong seed) => true;
+
     public override async Task RunAsync(SimRun run)
     {
         run.World.Options = options => options with
@@ -47,6 +49,7 @@ internal sealed class QueueScenario : Scenario
         {
             queue.Model.RequireAllDeliveries();
         }
+        await run.AuditLeftoversAsync();
     }
 
     // The run is short, so all faults of a usual plan would leave no time for work.

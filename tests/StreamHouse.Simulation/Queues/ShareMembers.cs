@@ -13,6 +13,8 @@ internal sealed class ShareMembers : Scenario
 
     public override string Name => "share members";
 
+    public override bool AuditsLeftovers(ulong seed) => true;
+
     public override async Task RunAsync(SimRun run)
     {
         await SharedCluster.StartAsync(run, 3);

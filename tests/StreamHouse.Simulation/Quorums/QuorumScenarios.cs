@@ -8,6 +8,8 @@ internal sealed class QuorumTopics : Scenario
 {
     public override string Name => "quorum";
 
+    public override bool AuditsLeftovers(ulong seed) => true;
+
     public override async Task RunAsync(SimRun run)
     {
         using QuorumFleet fleet = new(run);
@@ -28,6 +30,7 @@ internal sealed class QuorumTopics : Scenario
         TimeSpan length = TimeSpan.FromSeconds(run.Random.Between(3, 9));
         await run.WorkAsync(new QuorumFaults(fleet, clients.Partitions, length, mayWipe: factorMin > 1).Draw(run.Random.Fork()), length * 1.01);
         await clients.FinishAsync();
+        await run.AuditLeftoversAsync();
     }
 }
 
@@ -35,6 +38,8 @@ internal sealed class QuorumTopics : Scenario
 internal sealed class PlannedQuorum : Scenario
 {
     public override string Name => "planned quorum";
+
+    public override bool AuditsLeftovers(ulong seed) => true;
 
     public override async Task RunAsync(SimRun run)
     {
@@ -46,5 +51,6 @@ internal sealed class PlannedQuorum : Scenario
         run.Add(new ReplicaMoverActor(run.World, fleet, clients.Partitions, [3, Math.Min(5, fleet.Machines.Count)]) { Restarts = true });
         await run.WorkAsync([], TimeSpan.FromSeconds(run.Random.Between(5, 12)));
         await clients.FinishAsync();
+        await run.AuditLeftoversAsync();
     }
 }

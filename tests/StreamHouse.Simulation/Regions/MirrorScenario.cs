@@ -33,6 +33,8 @@ internal sealed class MirrorScenario(MirrorStory? only = null, string name = "mi
 
     public override string Name => name;
 
+    public override bool AuditsLeftovers(ulong seed) => only is null;
+
     public override async Task RunAsync(SimRun run)
     {
         MirrorStory story = only ?? run.Random.Next(100) switch
@@ -63,6 +65,7 @@ internal sealed class MirrorScenario(MirrorStory? only = null, string name = "mi
             _ => FailOverAsync(run, all, mirror, story),
         });
         await mirror.AuditMirrorAsync();
+        await run.AuditLeftoversAsync();
     }
 
     private static async Task FailOverAsync(SimRun run, SimRegions all, MirrorRun mirror, MirrorStory story)

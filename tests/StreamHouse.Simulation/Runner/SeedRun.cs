@@ -27,8 +27,12 @@ internal static class SeedRun
             {
                 await using SimWorld world = await SimWorld.CreateAsync(kernel);
                 breakIt?.Invoke(world);
-                run = new SimRun(world, kernel.Random.Fork(), withoutFaults ?? new HashSet<int>());
+                run = new SimRun(world, kernel.Random.Fork(), withoutFaults ?? new HashSet<int>())
+                {
+                    Leftovers = scenario.AuditsLeftovers(seed) ? new(world) : null,
+                };
                 await scenario.RunAsync(run);
+                await run.AuditLeftoversAsync();
             }, scenario.StepsMax, scenario.TimeMax);
         }
         catch (Exception e)
@@ -37,7 +41,7 @@ internal static class SeedRun
         }
         kernel.Trace.Add("kernel", $"ended after {kernel.Steps} steps");
         return new SeedResult(
-            scenario, seed, failure, kernel.Now, run?.Idle ?? default, Stopwatch.GetElapsedTime(started), ThreadTime.Now - before, kernel.Steps, run?.Model.Records ?? 0, kernel.Trace.Hash, run?.Faults ?? [],
+            scenario, seed, failure, kernel.Now - kernel.Leapt, run?.Idle ?? default, Stopwatch.GetElapsedTime(started), ThreadTime.Now - before, kernel.Steps, run?.Model.Records ?? 0, kernel.Trace.Hash, run?.Faults ?? [],
             [.. kernel.Trace.Last], run?.Story?.Lines ?? [], run?.Story?.Acted ?? []);
     }
 }
@@ -46,7 +50,7 @@ internal static class SeedRun
 /// <param name="Scenario">The scenario.</param>
 /// <param name="Seed">The seed.</param>
 /// <param name="Failure">The failure; null if all checks passed.</param>
-/// <param name="Virtual">Virtual time that passed.</param>
+/// <param name="Virtual">Virtual time that passed, without leaps.</param>
 /// <param name="Idle">The part of the virtual time in which the run only waited for the collector.</param>
 /// <param name="Real">Real time that passed.</param>
 /// <param name="Processor">Processor time of the thread that ran the seed.</param>

@@ -17,6 +17,8 @@ internal sealed class AbsentMetadata : Scenario
 
     public override string Name => "absent metadata";
 
+    public override bool AuditsLeftovers(ulong seed) => true;
+
     public override async Task RunAsync(SimRun run)
     {
         await SharedCluster.StartAsync(run, nodes: 3);

@@ -1,6 +1,7 @@
 using StreamHouse.Simulation.Balancing;
 using StreamHouse.Simulation.Clusters.Runs;
 using StreamHouse.Simulation.Cold;
+using StreamHouse.Simulation.Leftovers;
 using StreamHouse.Simulation.Mixed;
 using StreamHouse.Simulation.Queues;
 using StreamHouse.Simulation.Quorums;
@@ -23,7 +24,7 @@ internal static class AllScenarios
         new GroupProtocols(), new LostStores(), new RaftNodes(), new RaftEngines(), new QuorumTopics(), new PlannedQuorum(), new LongWrites(),
         new RecoveryScenario(), new MirrorScenario(), new ActiveScenario(), new LateSchemas(), new DeadBytes(),
         .. BalanceScenarios.Every, .. ColdScenarios.Every, .. SplitScenarios.Every, new QueueScenario(), new ShareMembers(),
-        new MixedScenario(),
+        new MixedScenario(), SixtyDays.Every,
     ];
 
     /// <summary>Finds a scenario by name, including those that run only in tests or on request.</summary>
@@ -37,7 +38,7 @@ internal static class AllScenarios
             .. RecoveryIncident.All, .. MirrorScenario.Incidents, .. ActiveScenario.Incidents,
             .. BalanceScenarios.Incidents, .. ColdScenarios.Incidents, .. SplitScenarios.Incidents, MixedScenario.Wipes,
             MixedScenario.Snapshots, MixedScenario.Failovers,
-            MixedScenario.WithoutQueues, .. QueueIncident.All,
+            MixedScenario.WithoutQueues, .. QueueIncident.All, SixtyDays.OfCluster,
         ])
         .FirstOrDefault(s => s.Name == name);
 }

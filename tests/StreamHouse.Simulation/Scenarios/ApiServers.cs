@@ -15,6 +15,8 @@ internal sealed class ApiServers : Scenario
 
     public override string Name => "api servers";
 
+    public override bool AuditsLeftovers(ulong seed) => true;
+
     public override async Task RunAsync(SimRun run)
     {
         await StartAsync(run, Partitions);

@@ -19,6 +19,8 @@ internal sealed class CompactedTopic : Scenario
 
     public override string Name => "compaction";
 
+    public override bool AuditsLeftovers(ulong seed) => true;
+
     public override async Task RunAsync(SimRun run)
     {
         bool isFleet = run.Random.Chance(0.6);

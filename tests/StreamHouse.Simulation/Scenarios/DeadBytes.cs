@@ -23,6 +23,8 @@ internal sealed class DeadBytes : Scenario
 
     public override string Name => "dead bytes";
 
+    public override bool AuditsLeftovers(ulong seed) => true;
+
     public override async Task RunAsync(SimRun run)
     {
         bool isAlone = run.Random.Chance(0.6);

@@ -8,6 +8,8 @@ internal sealed class Forwarding : Scenario
 {
     public override string Name => "forwarding";
 
+    public override bool AuditsLeftovers(ulong seed) => true;
+
     public override async Task RunAsync(SimRun run)
     {
         await ApiServers.StartAsync(run, partitions: run.Random.Between(1, 2));

@@ -17,6 +17,8 @@ internal sealed class GroupProtocols : Scenario
 
     public override string Name => "group protocols";
 
+    public override bool AuditsLeftovers(ulong seed) => true;
+
     public override async Task RunAsync(SimRun run)
     {
         await SharedCluster.StartAsync(run, nodes: 2, others: run.Random.Chance(0.4) ? 1 : 0);

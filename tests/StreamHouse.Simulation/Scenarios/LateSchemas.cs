@@ -14,6 +14,8 @@ internal sealed class LateSchemas : Scenario
 {
     public override string Name => "late schemas";
 
+    public override bool AuditsLeftovers(ulong seed) => true;
+
     public override Task RunAsync(SimRun run)
     {
         Scenario varied = run.Random.Pick<Scenario>([new Refusals(), new Moves(), new Transactions(isLocal: false)]);

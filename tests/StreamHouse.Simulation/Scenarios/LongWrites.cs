@@ -12,6 +12,8 @@ internal sealed class LongWrites : Scenario
 {
     public override string Name => "long writes";
 
+    public override bool AuditsLeftovers(ulong seed) => true;
+
     public override async Task RunAsync(SimRun run)
     {
         run.World.Bucket.IsLocal = true;

@@ -26,6 +26,8 @@ internal sealed class LostStores : Scenario
 
     public override string Name => "lost stores";
 
+    public override bool AuditsLeftovers(ulong seed) => true;
+
     public override async Task RunAsync(SimRun run)
     {
         await SharedCluster.StartAsync(run, nodes: 2, others: 2);

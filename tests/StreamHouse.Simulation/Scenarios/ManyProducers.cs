@@ -14,6 +14,8 @@ internal sealed class ManyProducers : Scenario
 
     public override string Name => "many producers";
 
+    public override bool AuditsLeftovers(ulong seed) => true;
+
     public override async Task RunAsync(SimRun run)
     {
         await SharedCluster.StartAsync(run, nodes: 2);

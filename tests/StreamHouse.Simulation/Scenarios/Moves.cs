@@ -15,6 +15,8 @@ internal sealed class Moves : Scenario
 
     public override string Name => "moves";
 
+    public override bool AuditsLeftovers(ulong seed) => true;
+
     public override async Task RunAsync(SimRun run)
     {
         await SharedCluster.StartAsync(run, nodes: 3);

@@ -16,6 +16,8 @@ internal sealed class References : Scenario
 
     public override string Name => "references";
 
+    public override bool AuditsLeftovers(ulong seed) => true;
+
     public override async Task RunAsync(SimRun run)
     {
         await SharedCluster.StartAsync(run, nodes: 2, others: 2, byReference: true);

@@ -18,6 +18,8 @@ internal sealed class SharedCluster : Scenario
 {
     public override string Name => "cluster";
 
+    public override bool AuditsLeftovers(ulong seed) => true;
+
     public override async Task RunAsync(SimRun run)
     {
         run.World.ClocksAgree = false;

@@ -3,6 +3,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Simulation.Actors;
 using StreamHouse.Simulation.Checkers;
 using StreamHouse.Simulation.Kernel;
+using StreamHouse.Simulation.Leftovers;
 using StreamHouse.Simulation.Mixed;
 using StreamHouse.Simulation.World;
 using StreamHouse.Simulation.World.Disk;
@@ -43,6 +44,12 @@ internal sealed class SimRun(SimWorld world, SimRandom random, IReadOnlySet<int>
 
     /// <summary>Virtual time in which the run only waited for the collector.</summary>
     public TimeSpan Idle { get; set; }
+
+    /// <summary>Null if the run ends without this audit.</summary>
+    public LeftoverAudit? Leftovers { get; set; }
+
+    /// <summary>Runs after the scenario. A scenario that disposes of its own machines calls it before that.</summary>
+    public Task AuditLeftoversAsync() => Leftovers?.RunAsync() ?? Task.CompletedTask;
 
     /// <summary>Adds an actor. It starts with the others, or immediately if they have started.</summary>
     public void Add(Actor actor)

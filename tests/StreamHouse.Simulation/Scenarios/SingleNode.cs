@@ -13,6 +13,8 @@ internal sealed class SingleNode : Scenario
 {
     public override string Name => "single";
 
+    public override bool AuditsLeftovers(ulong seed) => true;
+
     public override async Task RunAsync(SimRun run)
     {
         SimNode node = await StartAsync(run);

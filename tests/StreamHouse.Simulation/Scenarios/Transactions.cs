@@ -21,6 +21,8 @@ internal sealed class Transactions(bool isLocal) : Scenario
 
     public override string Name => isLocal ? "local transactions" : "transactions";
 
+    public override bool AuditsLeftovers(ulong seed) => true;
+
     public override async Task RunAsync(SimRun run)
     {
         if (isLocal)

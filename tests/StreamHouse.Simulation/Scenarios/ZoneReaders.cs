@@ -14,6 +14,8 @@ internal sealed class ZoneReaders : Scenario
 
     public override string Name => "zone readers";
 
+    public override bool AuditsLeftovers(ulong seed) => true;
+
     public override async Task RunAsync(SimRun run)
     {
         await SharedCluster.StartAsync(run, nodes: 3);

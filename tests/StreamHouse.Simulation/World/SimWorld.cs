@@ -42,6 +42,12 @@ internal sealed class SimWorld : IAsyncDisposable
     /// <summary>The nodes that clients connect to: those without partitions, if there are any.</summary>
     public IReadOnlyList<SimNode> Servers => _nodes.Exists(n => !n.Leads) ? _nodes.FindAll(n => !n.Leads) : _nodes;
 
+    /// <summary>This world, and those that were added to it.</summary>
+    public IEnumerable<SimWorld> WithRegions => _others.Prepend(this);
+
+    /// <summary>Called when a process begins to serve, also in regions that are added later.</summary>
+    public Action<SimNode>? Serves { get; set; }
+
     /// <summary>Makes the check of schemas for each process, or null.</summary>
     public Func<SimProcess, IPayloadCheck>? Payloads { get; set; }
 
@@ -93,7 +99,7 @@ internal sealed class SimWorld : IAsyncDisposable
     public async Task<SimWorld> AddRegionAsync(string name)
     {
         SimBucket bucket = new(Kernel, Kernel.Random.Fork());
-        _others.Add(new SimWorld(Kernel, await SimDatabase.OpenAsync(Kernel, Kernel.Random.Fork()), bucket) { Name = $"{name}." });
+        _others.Add(new SimWorld(Kernel, await SimDatabase.OpenAsync(Kernel, Kernel.Random.Fork()), bucket) { Name = $"{name}.", Serves = Serves });
         return _others[^1];
     }
 

@@ -47,6 +47,18 @@ internal sealed class Promoter(
         }
     }
 
+    /// <summary>Forgets what it has seen for promotions that have ended in any way.</summary>
+    public void KeepOnly(List<StoredMirror> promoting)
+    {
+        HashSet<TopicId> topics = [.. promoting.Select(static m => m.Topic)];
+        lock (_lock)
+        {
+            _olderAtSource.Keys.Where(topic => !topics.Contains(topic)).ToList().ForEach(topic => _olderAtSource.Remove(topic));
+            _standing.Keys.Where(key => !topics.Contains(key.Item1)).ToList().ForEach(key => _standing.Remove(key));
+        }
+        _pending = promoting.Count == 0 ? null : _pending;
+    }
+
     private static string Name(List<int> partitions) => (partitions.Count == 1 ? "partition " : "partitions ")
         + string.Join(", ", partitions.Take(
             NamedPartitionsMax)) + (partitions.Count > NamedPartitionsMax ? $" and {partitions.Count - NamedPartitionsMax} more" : "");

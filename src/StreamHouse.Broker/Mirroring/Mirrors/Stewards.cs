@@ -93,6 +93,7 @@ internal sealed class Stewards(
                 await promoter.StepAsync(MirrorsOf(link), ct);
                 long ticks = Math.Clamp(services.Clock.GetElapsedTime(began).Ticks / 20, StepPause.Ticks, StepPauseMax.Ticks);
                 await Task.Delay(TimeSpan.FromTicks(ticks), services.Clock, ct);
+                promoter.KeepOnly(MirrorsOf(link).FindAll(IsPromoting));
             }
         }
     }

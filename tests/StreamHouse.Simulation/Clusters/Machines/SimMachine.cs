@@ -43,7 +43,15 @@ internal sealed class SimMachine : IDisposable
     public TimeSpan Skew { get; set; }
 
     /// <summary>Owns the processes if they run engines.</summary>
-    public SimNode? Engine { get; set; }
+    public SimNode? Engine
+    {
+        get;
+        set
+        {
+            field = value;
+            value?.Machine = this;
+        }
+    }
 
     /// <summary>The node of the running process, or of the last one.</summary>
     public ReplicatedNode? Node { get; private set; }

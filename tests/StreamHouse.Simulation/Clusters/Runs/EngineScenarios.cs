@@ -40,6 +40,8 @@ internal sealed class RaftEngines : Scenario
     public static Task SettleAsync(SimRun run, SimCluster cluster) => run.UntilAsync(
         () => cluster.IsSettled() && cluster.Machines.All(m => m.IsHeld || m.Engine!.Broker is not null), "a cluster whose engines all serve");
 
+    public override bool AuditsLeftovers(ulong seed) => true;
+
     public override async Task RunAsync(SimRun run)
     {
         using SimCluster cluster = new(run.Kernel, new(3, 3));
@@ -55,6 +57,7 @@ internal sealed class RaftEngines : Scenario
         await SettleAsync(run, cluster);
         await run.FinishAsync(TimeSpan.FromMinutes(5));
         await SharedCluster.CheckLogsAsync(run, key => cluster.Machines.Max(m => m.Folder.Files.Stored.GetValueOrDefault(key)?.Length));
+        await run.AuditLeftoversAsync();
     }
 
     private static bool MayLose(SimCluster cluster, SimMachine machine) => CopySql.ListKeys(cluster.Truth, "", int.MaxValue)

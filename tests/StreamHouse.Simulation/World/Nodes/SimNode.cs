@@ -6,6 +6,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Simulation.Clusters.Machines;
 using StreamHouse.Simulation.Kernel;
 using StreamHouse.Simulation.World.Disk;
 using StreamHouse.Simulation.World.Metadata;
@@ -36,6 +37,11 @@ internal sealed class SimNode : IDisposable
     }
 
     public string Name { get; }
+
+    public SimWorld World => _world;
+
+    /// <summary>The machine of a Raft cluster or of replicas on which it runs, or null.</summary>
+    public SimMachine? Machine { get; set; }
 
     public BrokerOptions Options { get; }
 
@@ -199,6 +205,7 @@ internal sealed class SimNode : IDisposable
         {
             _world.Kernel.Trace.Add(process.Name, $"serves");
             Broker = broker;
+            _world.Serves?.Invoke(this);
             // The process has read all it needs, so the flipped bits cannot cause a refused start any more.
             Flips.Clear();
             End(process, "has failed", await broker.Failed);

@@ -1,0 +1,51 @@
+using StreamHouse.Broker.Segments;
+using StreamHouse.Simulation.World.Nodes;
+using StreamHouse.Storage.Metadata;
+
+namespace StreamHouse.Simulation.Leftovers;
+
+/// <summary>Measures what a server keeps. It takes no virtual time, and leaves no trace.</summary>
+internal static class Census
+{
+    public static Dictionary<string, long> OfAll(SimNode node) => new(OfStores(node).Concat(OfMemory(node)));
+
+    /// <summary>Counts the objects by their kind, and the rows of each table.</summary>
+    public static Dictionary<string, long> OfStores(SimNode node)
+    {
+        IEnumerable<string> keys = node.Machine is { Node: not null } machine ? machine.Folder.Files.Stored.Keys : node.World.Bucket.Objects.Keys;
+        Dictionary<string, long> sizes = keys.CountBy(KindOf).ToDictionary(kind => $"objects {kind.Key}", kind => (long)kind.Value);
+
+        // The simulated database completes at once.
+        List<(string Table, long Rows)> tables = node.Machine?.Node is null ? node.World.Database.Executor.ReadAsync(CountRows, default).Result
+            : node.Machine.Folder.Metadata is { } file ? CountRows(file.Writer)
+            : [];
+        tables.ForEach(table => sizes[$"rows {table.Table}"] = table.Rows);
+        return sizes;
+    }
+
+    /// <summary>Counts what the engine and its node hold, and what only waits for a timer.</summary>
+    public static Dictionary<string, long> OfMemory(SimNode node) => WalkMemory(node).Sizes;
+
+    public static MemoryCensus WalkMemory(SimNode node)
+    {
+        List<object?> timers = [.. node.World.Kernel.TimersOf(node.Process).Select(timer => timer.State).OfType<ITimer>()];
+        MemoryCensus memory = new();
+        memory.Sizes["timers"] = timers.Count;
+        memory.Add("the engine", [node.Broker?.Engine.Parts.Follower?.View, node.Broker, node.Machine?.Node, node.Machine?.ReplicaHost]);
+        memory.Add("a timer", timers);
+        return memory;
+    }
+
+    private static string KindOf(string key) => SegmentKeys.TryParseObjectId(key, out _) ? "data"
+        : string.Concat(key.Split('/').ElementAtOrDefault(1)?.TakeWhile(char.IsLetter) ?? key);
+
+    private static List<(string Table, long Rows)> CountRows(SqlSession sql)
+    {
+        List<string> tables = sql.Query("SELECT name FROM sqlite_master WHERE type = 'table'", row => row.Text(0));
+
+        // The bound of the journal would hide the settings beside it.
+        IEnumerable<string> counts = tables.Where(table => table != "cluster_settings").Select(table => $"SELECT '{table}', count(*) FROM {table}")
+            .Append($"SELECT iif(name LIKE '{SettingJournal.Prefix}%', 'of the journal', 'cluster_settings'), count(*) FROM cluster_settings GROUP BY 1");
+        return sql.Query(string.Join(" UNION ALL ", counts), row => (row.Text(0), row.Long(1)));
+    }
+}

@@ -1,0 +1,154 @@
+using StreamHouse.Broker;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Simulation.Checkers;
+using StreamHouse.Simulation.Kernel;
+using StreamHouse.Simulation.Mixed;
+using StreamHouse.Simulation.World;
+using StreamHouse.Simulation.World.Network;
+using StreamHouse.Simulation.World.Nodes;
+
+namespace StreamHouse.Simulation.Leftovers;
+
+/// <summary>
+/// Deletes all topics, and lets the delays pass. Groups, queues, producers and transactional ids must go by themselves. Then the store, each table and
+/// each collection in memory must be as small as when its server first served, unless <see cref="Allowances"/> has a bound for it.
+/// </summary>
+internal sealed class LeftoverAudit
+{
+    // Each turn completes at least one step on the way from a deleted topic to its forgotten row.
+    private const int TurnsMax = 24;
+    private const int HoldersShown = 5;
+
+    // The longest default delay is 30 days.
+    private static readonly TimeSpan Leap = TimeSpan.FromDays(32);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+
+    private readonly Dictionary<SimWorld, Dictionary<string, long>> _firstStores = [];
+    private readonly Dictionary<SimNode, Dictionary<string, long>> _firstMemory = [];
+    private readonly SimWorld _world;
+    private bool _hasRun;
+
+    /// <summary>Create it before the first server starts.</summary>
+    public LeftoverAudit(SimWorld world)
+    {
+        _world = world;
+        world.Serves = MeasureFirst;
+    }
+
+    private SimKernel Kernel => _world.Kernel;
+
+    private IEnumerable<SimNode> Nodes => _world.WithRegions.SelectMany(world => world.Nodes).Where(node => node.Machine is not { IsHeld: true });
+
+    /// <summary>Audits a healthy world whose clients have finished. A second call does nothing.</summary>
+    public async Task RunAsync()
+    {
+        if (_hasRun)
+        {
+            return;
+        }
+        _hasRun = true;
+        Kernel.Trace.Add("audit", $"deletes everything");
+        foreach (SimWorld world in _world.WithRegions.Where(world => world.Nodes.Count > 0))
+        {
+            // The models of the clients know nothing of these deletions.
+            (world.Database.Committed, world.Bucket.Deleted) = (null, null);
+            await OrderAsync(world, DeleteTopicsAsync);
+            await OrderAsync(world, DeleteQueuesAsync);
+        }
+        int turns = await AwaitFirstSizesAsync(Census.OfStores, 0);
+        turns = await AwaitFirstSizesAsync(Census.OfMemory, turns);
+        if (Environment.GetEnvironmentVariable("LEFT") is not null) { Console.WriteLine($"TURNS {turns}"); }
+    }
+
+    private static async Task<bool> DeleteTopicsAsync(LocalBroker broker)
+    {
+        await broker.Cluster.ReadAsync(isFresh: true);
+        foreach (TopicDescription topic in broker.Topics.List())
+        {
+            await broker.TopicAdmin.DeleteAsync(topic.Id, default);
+        }
+        return true;
+    }
+
+    // Share groups never expire, as in Kafka.
+    private static async Task<bool> DeleteQueuesAsync(LocalBroker broker)
+    {
+        foreach (GroupListing group in await broker.Groups.ListAsync(GroupFilter.All, default))
+        {
+            await (group.Type == GroupType.Share ? broker.Queues.DeleteAsync(group.Group, null, default) : Task.CompletedTask);
+        }
+        return true;
+    }
+
+    private void MeasureFirst(SimNode node)
+    {
+        if (!_firstStores.ContainsKey(node.World))
+        {
+            _firstStores[node.World] = Census.OfStores(node);
+        }
+        if (!_firstMemory.ContainsKey(node))
+        {
+            _firstMemory[node] = Census.OfMemory(node);
+        }
+    }
+
+    private async Task OrderAsync(SimWorld world, Func<LocalBroker, Task<bool>> order)
+    {
+        TimeSpan until = Kernel.Now + Patience;
+        for (int attempt = 0; ; attempt++)
+        {
+            try
+            {
+                await new SimConnection(world.Network, Kernel.World, world.Nodes[attempt % world.Nodes.Count]).CallAsync(order, Patience / 8);
+                return;
+            }
+            catch (Exception e) when (Site.IsPassing(e) || e is BrokerException { Code: BrokerErrorCode.GroupNotEmpty or BrokerErrorCode.GroupNotFound })
+            {
+                Require(Kernel.Now < until, $"No progress in the deletion of all topics: {e.Message}");
+                await Kernel.DelayAsync(TimeSpan.FromMilliseconds(200));
+            }
+        }
+    }
+
+    // Work in progress shows in some turns, and a leftover in all. Returns the number of turns so far.
+    private async Task<int> AwaitFirstSizesAsync(Func<SimNode, Dictionary<string, long>> measure, int turns)
+    {
+        Dictionary<(SimNode Node, string Name), long>? left = null;
+        for (; ; await Calendar.TurnAsync(Kernel, Nodes, Leap, TimeSpan.FromSeconds(turns++ < TurnsMax / 2 ? 0.5 : 5)))
+        {
+            if (Nodes.FirstOrDefault(node => node.Broker is null) is { } absent)
+            {
+                Require(turns < TurnsMax, $"{absent.Name} does not serve after the deletion of all topics.");
+                continue;
+            }
+            left = Nodes.SelectMany(node => FindExcess(node, measure(node))).Where(found => left?.ContainsKey(found.Key) != false).ToDictionary();
+            if (left.Count == 0)
+            {
+                return turns;
+            }
+            if (Environment.GetEnvironmentVariable("LEFT") is not null && turns >= TurnsMax)
+            {
+                Console.Write(string.Concat(left.Select(l => $"LEFT {l.Key.Name} {l.Value} {BoundOf(l.Key.Node, l.Key.Name)} {Kernel.Seed} {l.Key.Node.Name}\nVIA {l.Key.Name} :: {Describe(l).Trim()}\n")));
+                if (turns == TurnsMax && measure == Census.OfStores) { return TurnsMax - 3; }
+                return turns;
+            }
+            if (turns >= TurnsMax)
+            {
+                throw new InvariantException($"Everything was deleted long ago, but this is left:{string.Concat(left.Select(Describe))}");
+            }
+        }
+    }
+
+    private IEnumerable<KeyValuePair<(SimNode, string), long>> FindExcess(SimNode node, Dictionary<string, long> sizes) =>
+        sizes.Where(size => size.Value > FirstOf(node, size.Key) && size.Value > Allowances.Of(size.Key)).Select(size => KeyValuePair.Create((node, size.Key), size.Value));
+
+    private long FirstOf(SimNode node, string name) => _firstStores[node.World].GetValueOrDefault(name) + _firstMemory[node].GetValueOrDefault(name);
+
+    private long BoundOf(SimNode node, string name) => Math.Max(FirstOf(node, name), Allowances.Of(name));
+
+    private string Describe(KeyValuePair<(SimNode Node, string Name), long> left) =>
+        $"\n    {left.Key.Node.Name}: {left.Key.Name} has {left.Value}, not at most {BoundOf(left.Key.Node, left.Key.Name)}"
+        + string.Concat(Census.WalkMemory(left.Key.Node).FindHolders(left.Key.Name).Take(HoldersShown).Select(holder => $", in {holder}"));
+}
