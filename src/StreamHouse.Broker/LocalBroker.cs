@@ -242,6 +242,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             await role.Engine.Core.NodeLog.DisposeAsync();
             throw;
         }
+        role.Engine.Core.ForgetFindings();
         LocalBroker broker = new(role);
         broker.Start();
         return broker;

@@ -53,7 +53,7 @@ internal sealed class CoreParts
 
     public FailureLatch Latch { get; }
 
-    public BrokerStart Start { get; }
+    public BrokerStart Start { get; private set; }
 
     public NodeLog NodeLog => Start.Recovery.Log;
 
@@ -96,4 +96,12 @@ internal sealed class CoreParts
     public OwnerWatch Owner { get; }
 
     public ILogger<T> Logger<T>() => Ports.Loggers.CreateLogger<T>();
+
+    /// <summary>Lets go of the topics, leases and batches that the start has found. The partitions must be open.</summary>
+    public void ForgetFindings() => Start = Start with
+    {
+        Leases = [],
+        Topics = [],
+        Recovery = new NodeLogRecovery(NodeLog, new Dictionary<long, IReadOnlyList<RecoveredBatch>>(), new HashSet<long>()),
+    };
 }

@@ -23,7 +23,7 @@ internal sealed class LifecycleWorkers : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly MaintenanceLease? _lease;
     private readonly ObjectCollector _collector;
-    private readonly DeletedGroupSweep _deletedGroups;
+    private readonly LeftoverSweep _leftovers;
     private readonly AsyncGate _collecting = new(1);
     private readonly Func<CancellationToken, Task> _prune;
     private readonly Task[] _loops;
@@ -51,7 +51,7 @@ internal sealed class LifecycleWorkers : IAsyncDisposable
             ForgetTopics = ports.Metadata.ForgetDeletedTopicsAsync,
             IsUrgent = () => _isUrgent,
         };
-        _deletedGroups = new DeletedGroupSweep(ports.Metadata, partitions, ports.Clock);
+        _leftovers = new LeftoverSweep(ports.Metadata, partitions, milestones, ports.Clock);
         _prune = retention.PruneAsync;
         _loops =
         [
@@ -120,7 +120,7 @@ internal sealed class LifecycleWorkers : IAsyncDisposable
         if (await TryHoldAsync(ct))
         {
             await CollectAsync(isUrgent: false, ct);
-            await _deletedGroups.RunIfDueAsync(ct);
+            await _leftovers.RunIfDueAsync(ct);
         }
     }
 

@@ -48,6 +48,9 @@ internal sealed class LedPartitions(
     /// <summary>The writers that clients use.</summary>
     public IEnumerable<PartitionWriter> Visible => All.Where(static w => !w.IsHidden);
 
+    /// <summary>The number of partitions for which it can remember refusals.</summary>
+    public int RefusingCount => _refused.Count;
+
     /// <summary>Id of the node log that stores their tails.</summary>
     public Guid NodeLogId => services.NodeLog.Id;
 

@@ -99,7 +99,10 @@ public static class SegmentKeys
     public static bool IsParked(string key) => key.Contains(ParkedFolder, StringComparison.Ordinal);
 
     /// <summary>Key of the object that a process stores and deletes to see whether it can write.</summary>
-    public static string Probe(Guid clusterId, Guid incarnation) => $"{clusterId:D}/probes/{incarnation:D}.json";
+    public static string Probe(Guid clusterId, Guid incarnation) => $"{ProbePrefix(clusterId)}{incarnation:D}.json";
+
+    /// <summary>The prefix of each <see cref="Probe"/>.</summary>
+    internal static string ProbePrefix(Guid clusterId) => $"{clusterId:D}/probes/";
 
     /// <summary>Key of the object that pauses garbage collection. It lies among the data objects, so the search for orphans sees it.</summary>
     public static string CollectionPaused(Guid clusterId) => $"{DataPrefix(clusterId)}collection-paused.json";

@@ -21,7 +21,7 @@ internal static class Allowances
         (50_000, "The findings of the last pass, which a former maintainer keeps", ["Broker ObjectFindings._dense", "Broker OrphanSorter._logged"]),
         (16_384, "The log of the metadata, until its next snapshot", ["Raft EntryList._slots"]),
         (20_000, "ViewStep.RowsMax", ["Broker ClusterView.Step"]),
-        (16, "What the start has found", ["Broker BrokerStart.Leases", "Broker BrokerStart.Topics", "Broker NodeLogRecovery.Groups", "Broker NodeLogRecovery.GroupsMet"]),
+        (1000, "AbsentServers.CountMax", ["Broker AbsentServers._heard"]),
     ];
 
     private static readonly (long Bound, string Reason, string[] Names)[] Others =
@@ -36,8 +36,11 @@ internal static class Allowances
         (32, "One for each shard of the coordinators",
         [
             "rows partition_leases", "Broker LedPartitions._writers", "Broker LedPartitions._unreplicated", "Broker LedPartitions._refused",
-            "Broker GroupShards._led",
+            "Broker GroupShards._led", "Broker LeaseKeeper._assigned",
         ]),
+        (BalanceSql.StepsMax, "The last steps of the balancer", ["rows balance_steps"]),
+        (16, "A note every two seconds, for half a minute", ["Broker RoomForecast._notes"]),
+        (8, "One for each server", ["Broker Forwarder._breakers", "Contracts ColdServers._servers", "Contracts Session.Endpoints"]),
         (8, "One for each link, or a single spare",
         [
             "Broker LinkReaders.", "Broker LinkReader.RunAsync.stop", "Broker Stewards._promoted", "Broker BatchIntake._idle",

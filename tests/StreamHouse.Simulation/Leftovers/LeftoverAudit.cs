@@ -1,10 +1,13 @@
 using StreamHouse.Broker;
+using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Simulation.Checkers;
 using StreamHouse.Simulation.Kernel;
 using StreamHouse.Simulation.Mixed;
+using StreamHouse.Simulation.Runner; // DEBUG
 using StreamHouse.Simulation.World;
 using StreamHouse.Simulation.World.Network;
 using StreamHouse.Simulation.World.Nodes;
@@ -29,6 +32,7 @@ internal sealed class LeftoverAudit
     private readonly Dictionary<SimNode, Dictionary<string, long>> _firstMemory = [];
     private readonly SimWorld _world;
     private bool _hasRun;
+    private double _ms, _firstMs; // DEBUG
 
     /// <summary>Create it before the first server starts.</summary>
     public LeftoverAudit(SimWorld world)
@@ -49,6 +53,7 @@ internal sealed class LeftoverAudit
             return;
         }
         _hasRun = true;
+        TimeSpan t0 = ThreadTime.Now; long s0 = Kernel.Steps; // DEBUG
         Kernel.Trace.Add("audit", $"deletes everything");
         foreach (SimWorld world in _world.WithRegions.Where(world => world.Nodes.Count > 0))
         {
@@ -56,10 +61,11 @@ internal sealed class LeftoverAudit
             (world.Database.Committed, world.Bucket.Deleted) = (null, null);
             await OrderAsync(world, DeleteTopicsAsync);
             await OrderAsync(world, DeleteQueuesAsync);
+            await OrderAsync(world, DeleteSettingsAsync);
         }
         int turns = await AwaitFirstSizesAsync(Census.OfStores, 0);
         turns = await AwaitFirstSizesAsync(Census.OfMemory, turns);
-        if (Environment.GetEnvironmentVariable("LEFT") is not null) { Console.WriteLine($"TURNS {turns}"); }
+        if (Environment.GetEnvironmentVariable("LEFT") is not null) { Console.WriteLine($"TURNS {turns} {(ThreadTime.Now - t0).TotalMilliseconds:F1} {Kernel.Steps - s0} {_ms:F1} {_firstMs:F1}"); Console.Write(string.Concat(Nodes.Where(n => n.Broker is not null && Environment.GetEnvironmentVariable("LEFT") == "2").SelectMany(n => Census.OfAll(n).Where(s => s.Value > FirstOf(n, s.Key)).Select(s => $"USED {s.Key}={s.Value}={Allowances.Of(s.Key)}\n")))); }
     }
 
     private static async Task<bool> DeleteTopicsAsync(LocalBroker broker)
@@ -75,15 +81,31 @@ internal sealed class LeftoverAudit
     // Share groups never expire, as in Kafka.
     private static async Task<bool> DeleteQueuesAsync(LocalBroker broker)
     {
-        foreach (GroupListing group in await broker.Groups.ListAsync(GroupFilter.All, default))
+        foreach (StoredGroup group in await broker.Engine.Core.Ports.Metadata.ListGroupsAsync(default))
         {
-            await (group.Type == GroupType.Share ? broker.Queues.DeleteAsync(group.Group, null, default) : Task.CompletedTask);
+            await (group.IsShare ? broker.Queues.DeleteAsync(group.Group, null, default) : Task.CompletedTask);
         }
         return true;
     }
 
+    // A group with Kafka's defaults keeps its settings, as in Kafka. Those of other groups must have gone with them.
+    private static async Task<bool> DeleteSettingsAsync(LocalBroker broker)
+    {
+        await broker.Cluster.ReadAsync(isFresh: true);
+        ClusterSettings settings = broker.Cluster.Settings;
+        foreach (string group in settings.Groups.Groups.Where(group => !QueueDefaults.ApplyTo(settings.Groups.RowsOf(group))))
+        {
+            await broker.Cluster.ChangeGroupSettingsAsync(group, Unset(settings.Groups.RowsOf(group).Keys), default);
+        }
+        await (settings.Values.IsEmpty ? Task.CompletedTask : broker.Cluster.ChangeSettingsAsync(Unset(settings.Values.Keys), default));
+        return true;
+    }
+
+    private static Dictionary<string, string?> Unset(IEnumerable<string> names) => names.ToDictionary(name => name, string? (_) => null);
+
     private void MeasureFirst(SimNode node)
     {
+        TimeSpan t0 = ThreadTime.Now; // DEBUG
         if (!_firstStores.ContainsKey(node.World))
         {
             _firstStores[node.World] = Census.OfStores(node);
@@ -92,6 +114,7 @@ internal sealed class LeftoverAudit
         {
             _firstMemory[node] = Census.OfMemory(node);
         }
+        _firstMs += (ThreadTime.Now - t0).TotalMilliseconds; // DEBUG
     }
 
     private async Task OrderAsync(SimWorld world, Func<LocalBroker, Task<bool>> order)
@@ -123,7 +146,9 @@ internal sealed class LeftoverAudit
                 Require(turns < TurnsMax, $"{absent.Name} does not serve after the deletion of all topics.");
                 continue;
             }
+            TimeSpan t0 = ThreadTime.Now; // DEBUG
             left = Nodes.SelectMany(node => FindExcess(node, measure(node))).Where(found => left?.ContainsKey(found.Key) != false).ToDictionary();
+            _ms += (ThreadTime.Now - t0).TotalMilliseconds; // DEBUG
             if (left.Count == 0)
             {
                 return turns;

@@ -191,7 +191,7 @@ internal sealed record DeliberateBreak(string Name, string Rule, string Scenario
         Engine(EngineBreak.ExpireUnseenTombstone, "lets tombstones expire that another region lacks", "long cut", 1, 30),
         Engine(EngineBreak.ReuseReplicaId, "keeps the replica id after a restore", "restored region", 1, 30),
         Engine(EngineBreak.RejoinWithOldState, "lets a removed or long restored region join with its old keys", "removed region", 1, 30),
-        .. BalanceBreaks.All, .. ColdBreaks.All, .. SplitBreaks.All, .. MixedBreaks.All, .. QueueBreaks.All,
+        .. BalanceBreaks.All, .. ColdBreaks.All, .. SplitBreaks.All, .. MixedBreaks.All, .. QueueBreaks.All, .. LeftoverBreaks.All,
     ];
 
     /// <summary>Whether it is applied to the <see cref="MutatedEngine"/>. The others break the metadata store under the shipped engine.</summary>

@@ -686,4 +686,13 @@ internal enum EngineBreak
 
     /// <summary>The maintainer believes that an object with a live slice has no dead ones.</summary>
     KeepDeadSlices,
+
+    /// <summary>The collector notes an object as deleted without deleting it.</summary>
+    LeakObjects,
+
+    /// <summary>The metadata keeps the groups of deleted topics until the next start.</summary>
+    LeakRows,
+
+    /// <summary>The node log keeps the last index of a deleted topic's group.</summary>
+    LeakMemory,
 }

@@ -255,5 +255,6 @@ internal static class EnginePatches
         new(TrimLiveBatch, "SliceTrim", "walker.Current.NextOffset <= slice.LogStartOffset", "walker.Current.BaseOffset <= slice.LogStartOffset"),
         new(KeepDeadSlices, "SliceMover", "if («!hasDeadBytes»)", "true"),
         .. BalanceBreaks.Patches, .. ColdBreaks.Patches, .. SplitBreaks.Patches, .. MixedBreaks.Patches, .. QueueBreaks.Patches,
+        .. LeftoverBreaks.Patches,
     ];
 }

@@ -23,6 +23,9 @@ internal sealed class LinkKeeper(
     private readonly CancellationTokenSource _stop = new();
     private readonly ReportKeeper _reports = new(services);
 
+    /// <summary>The number of things that it remembers only while mirrors are copied or promoted.</summary>
+    public int Notes => copiers.Readings + stewards.PromotionNotes;
+
     public void Start()
     {
         led.NeedsKeeper += wake.Set;

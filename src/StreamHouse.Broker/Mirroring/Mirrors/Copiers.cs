@@ -27,6 +27,9 @@ internal sealed class Copiers(LinkServices services, Uploaders uploads)
 
     public IReadOnlyList<Copier> All => _all;
 
+    /// <summary>The number of links whose groups it remembers.</summary>
+    public int Readings => _readers.Count;
+
     /// <param name="writers">The writers that were copying before the book was read, in order.</param>
     /// <param name="ct">Ends all copying.</param>
     public async Task FollowAsync(List<PartitionWriter> writers, CancellationToken ct)
@@ -45,6 +48,7 @@ internal sealed class Copiers(LinkServices services, Uploaders uploads)
         }
         added.ForEach(copier => Readers.Add(copier, ct));
         Readers.Wake();
+        _readers.KeepOnly(_all);
 
         // A mirror that has just begun above offset 0 does not wait for the interval.
         bool isDue = services.Clock.GetElapsedTime(_trimmedAt) >= services.Options.SyncInterval;

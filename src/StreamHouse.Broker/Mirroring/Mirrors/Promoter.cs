@@ -28,6 +28,18 @@ internal sealed class Promoter(
     private readonly Dictionary<(TopicId, int Attempt), (IReadOnlyList<long> Ends, long Since)> _standing = [];
     private (OffsetSnapshot Offsets, List<StoredMirror> For)? _pending;
 
+    /// <summary>The number of things that it has noted about promotions.</summary>
+    public int Notes
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _olderAtSource.Count + _standing.Count;
+            }
+        }
+    }
+
     /// <summary>Takes the next step for each promotion.</summary>
     public async Task StepAsync(List<StoredMirror> mirrors, CancellationToken ct)
     {

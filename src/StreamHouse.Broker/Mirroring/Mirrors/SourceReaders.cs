@@ -15,6 +15,18 @@ internal sealed class SourceReaders(LinkServices services)
 {
     private readonly ConcurrentDictionary<string, Reading> _last = new(StringComparer.OrdinalIgnoreCase);
 
+    /// <summary>The number of links with a reading.</summary>
+    public int Count => _last.Count;
+
+    /// <summary>Forgets the readings of links that have no copier here any more.</summary>
+    public void KeepOnly(IReadOnlyList<Copier> copiers)
+    {
+        foreach (string link in _last.Keys.Except(copiers.Select(static copier => copier.Mirror.Link), StringComparer.OrdinalIgnoreCase))
+        {
+            _last.TryRemove(link, out _);
+        }
+    }
+
     /// <summary>Whether groups of the source read a partition, and they and all local ones have reached an offset.</summary>
     /// <param name="mirror">The mirror.</param>
     /// <param name="number">The partition.</param>

@@ -26,6 +26,11 @@ internal sealed class Stewards(
 
     private readonly OffsetRounds?[] _rounds = new OffsetRounds?[services.Ports.Links.Count];
 
+    private readonly List<Promoter> _promoters = [];
+
+    /// <summary>See <see cref="Promoter.Notes"/>.</summary>
+    public int PromotionNotes => _promoters.Sum(static promoter => promoter.Notes);
+
     /// <summary>The time since the stored group offsets of each running mirror were read. Empty in the other processes.</summary>
     public IEnumerable<(string Topic, string Link, TimeSpan Age)> OffsetAges =>
         from link in _links.Index()
@@ -46,8 +51,9 @@ internal sealed class Stewards(
             OffsetRounds rounds = _rounds[index] = new OffsetRounds(services, groups);
             SourceSync sync = new(services, link, remote, topics, patterns, groups, rounds);
             _ = services.Start(stop => SyncAsync(index, sync, rounds, stop), ct);
-            _ = services.Start(
-                stop => PromoteAsync(link, promotions, new Promoter(services, remote, topics, groups, rounds, views, partitions), stop), ct);
+            Promoter promoter = new(services, remote, topics, groups, rounds, views, partitions);
+            _promoters.Add(promoter);
+            _ = services.Start(stop => PromoteAsync(link, promotions, promoter, stop), ct);
         }
     }
 

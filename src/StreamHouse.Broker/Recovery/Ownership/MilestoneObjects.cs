@@ -89,6 +89,28 @@ internal sealed class MilestoneObjects(Guid clusterId, IObjectStore objects, ILo
         return listed is [StoredObject probe] && probe.LastModified != DateTimeOffset.MaxValue ? probe.LastModified : null;
     }
 
+    /// <summary>Lists up to a page each of the milestones up to a number, and of the probes from before a time.</summary>
+    public async Task<List<string>> ListStraysAsync(long numberMax, DateTimeOffset before, CancellationToken ct) =>
+    [
+        .. (await objects.ListAsync(SegmentKeys.MilestonePrefix(clusterId), null, PageObjects, ct)).Select(static stored => stored.Key)
+            .Where(key => SegmentKeys.TryParseMilestone(key, out long number) && number <= numberMax && key == KeyOf(number)),
+        .. (await objects.ListAsync(SegmentKeys.ProbePrefix(clusterId), null, PageObjects, ct))
+            .Where(probe => probe.LastModified < before).Select(static probe => probe.Key),
+    ];
+
+    /// <summary>Only logs a failure. It does not count as a failed write, because the PUT before it succeeded.</summary>
+    public async Task TryDeleteAsync(string key, CancellationToken ct)
+    {
+        try
+        {
+            await objects.DeleteAsync(key, ct);
+        }
+        catch (ObjectStoreException e)
+        {
+            Log.DeleteFailed(logger, key, e.Message);
+        }
+    }
+
     public string KeyOf(long number) => SegmentKeys.Milestone(clusterId, number);
 
     private async Task<string> StoreProbeAsync(Guid process, CancellationToken ct)
@@ -103,19 +125,6 @@ internal sealed class MilestoneObjects(Guid clusterId, IObjectStore objects, ILo
             // An earlier attempt stored it, but its response was lost.
         }
         return key;
-    }
-
-    // A failed deletion does not count as a failed write, because the PUT before it succeeded.
-    private async Task TryDeleteAsync(string key, CancellationToken ct)
-    {
-        try
-        {
-            await objects.DeleteAsync(key, ct);
-        }
-        catch (ObjectStoreException e)
-        {
-            Log.DeleteFailed(logger, key, e.Message);
-        }
     }
 }
 

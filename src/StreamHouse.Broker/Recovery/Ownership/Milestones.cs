@@ -20,6 +20,9 @@ internal sealed class Milestones(OwnerServices services, OwnerGuard guard)
 
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>No process still uses a probe of this age.</summary>
+    private static readonly TimeSpan ProbeAgeMax = TimeSpan.FromHours(1);
+
     private readonly MilestoneObjects _objects = services.Milestones;
 
     /// <summary>Sets the first milestone of this process.</summary>
@@ -57,6 +60,17 @@ internal sealed class Milestones(OwnerServices services, OwnerGuard guard)
 
     /// <summary>Stores and deletes a small object. So a process that stores no milestones also learns whether it can write.</summary>
     public Task ProbeAsync(CancellationToken ct) => _objects.ProbeAsync(services.Process, ct);
+
+    /// <summary>Deletes the old milestones and probes that a crash, a failed deletion or a take-over has left.</summary>
+    /// <exception cref="BrokerException">The database no longer owns the bucket.</exception>
+    public async Task DeleteStraysAsync(CancellationToken ct)
+    {
+        List<string> strays = await _objects.ListStraysAsync(guard.Milestone - Kept, services.Clock.GetUtcNow() - ProbeAgeMax, ct);
+        foreach (string key in strays.Count > 0 && await MayCollectAsync(ct) ? strays : [])
+        {
+            await _objects.TryDeleteAsync(key, ct);
+        }
+    }
 
     /// <summary>
     /// Stores a milestone that says that all servers have stopped, if this was the last one. A take-over then needs no wait. Call it after the
