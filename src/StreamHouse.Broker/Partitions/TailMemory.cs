@@ -101,6 +101,9 @@ internal sealed class TailMemory(TailOptions options)
     public double Load =>
         Math.Max((double)UntieredBytes / options.UntieredBytesMax, (double)Volatile.Read(ref _waitingBytes) / options.WaitingBytesMax);
 
+    /// <summary>The number of tiered batches in memory.</summary>
+    public long RetainedBatchCount => Volatile.Read(ref _retainedBatches);
+
     /// <summary>The configured limits.</summary>
     public TailOptions Options => options;
 
@@ -252,7 +255,7 @@ internal sealed class TailMemory(TailOptions options)
     private void EvictDownTo(long bytesMax)
     {
         long batchesMax = Math.Max(RetainedBatchesMin, bytesMax / RetainedBatchBytesMin);
-        while (TotalBytes - UntieredBytes > bytesMax || Volatile.Read(ref _retainedBatches) > batchesMax)
+        while (TotalBytes - UntieredBytes > bytesMax || RetainedBatchCount > batchesMax)
         {
             RetainedBatches oldest;
             lock (_retainedLock)

@@ -43,9 +43,14 @@ internal static class Census
     {
         List<string> tables = sql.Query("SELECT name FROM sqlite_master WHERE type = 'table'", row => row.Text(0));
 
-        // The bound of the journal would hide the settings beside it.
-        IEnumerable<string> counts = tables.Where(table => table != "cluster_settings").Select(table => $"SELECT '{table}', count(*) FROM {table}")
-            .Append($"SELECT iif(name LIKE '{SettingJournal.Prefix}%', 'of the journal', 'cluster_settings'), count(*) FROM cluster_settings GROUP BY 1");
-        return sql.Query(string.Join(" UNION ALL ", counts), row => (row.Text(0), row.Long(1)));
+        return sql.Query(string.Join(" UNION ALL ", tables.Select(CountOf)), row => (row.Text(0), row.Long(1)));
     }
+
+    // Rows that may stay count apart. Otherwise their bound would hide the others.
+    private static string CountOf(string table) => table switch
+    {
+        "cluster_settings" => $"SELECT iif(name LIKE '{SettingJournal.Prefix}%', 'of the journal', '{table}'), count(*) FROM {table} GROUP BY 1",
+        "object_copies" => $"SELECT iif(key LIKE '%/data/%', '{table}', 'of other copies'), count(*) FROM {table} GROUP BY 1",
+        _ => $"SELECT '{table}', count(*) FROM {table}",
+    };
 }

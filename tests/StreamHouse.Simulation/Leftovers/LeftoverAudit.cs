@@ -22,6 +22,7 @@ internal sealed class LeftoverAudit
 {
     // Each turn completes at least one step on the way from a deleted topic to its forgotten row.
     private const int TurnsMax = 24;
+    private const int LastTurns = 8;
     private const int HoldersShown = 5;
 
     // The longest default delay is 30 days.
@@ -64,7 +65,7 @@ internal sealed class LeftoverAudit
             await OrderAsync(world, DeleteSettingsAsync);
         }
         int turns = await AwaitFirstSizesAsync(Census.OfStores, 0);
-        turns = await AwaitFirstSizesAsync(Census.OfMemory, turns);
+        turns += 100 * await AwaitFirstSizesAsync(Census.OfMemory, 0);
         if (Environment.GetEnvironmentVariable("LEFT") is not null) { Console.WriteLine($"TURNS {turns} {(ThreadTime.Now - t0).TotalMilliseconds:F1} {Kernel.Steps - s0} {_ms:F1} {_firstMs:F1}"); Console.Write(string.Concat(Nodes.Where(n => n.Broker is not null && Environment.GetEnvironmentVariable("LEFT") == "2").SelectMany(n => Census.OfAll(n).Where(s => s.Value > FirstOf(n, s.Key)).Select(s => $"USED {s.Key}={s.Value}={Allowances.Of(s.Key)}\n")))); }
     }
 
@@ -135,7 +136,8 @@ internal sealed class LeftoverAudit
         }
     }
 
-    // Work in progress shows in some turns, and a leftover in all. Returns the number of turns so far.
+    // It ends with the first turn without any excess. If none comes, only that counts which is too large in all of the last turns, because work in
+    // progress shows only in some. Returns the number of turns so far.
     private async Task<int> AwaitFirstSizesAsync(Func<SimNode, Dictionary<string, long>> measure, int turns)
     {
         Dictionary<(SimNode Node, string Name), long>? left = null;
@@ -147,8 +149,10 @@ internal sealed class LeftoverAudit
                 continue;
             }
             TimeSpan t0 = ThreadTime.Now; // DEBUG
-            left = Nodes.SelectMany(node => FindExcess(node, measure(node))).Where(found => left?.ContainsKey(found.Key) != false).ToDictionary();
+            left = Nodes.SelectMany(node => FindExcess(node, measure(node)))
+                .Where(found => turns <= TurnsMax - LastTurns || left?.ContainsKey(found.Key) != false).ToDictionary();
             _ms += (ThreadTime.Now - t0).TotalMilliseconds; // DEBUG
+            if (Environment.GetEnvironmentVariable("LEFT") == "3") { Console.WriteLine($"T {turns} {Kernel.Steps} {string.Join(",", left.Select(l => $"{l.Key.Name}={l.Value}").Distinct())}"); } // DEBUG
             if (left.Count == 0)
             {
                 return turns;
@@ -156,7 +160,6 @@ internal sealed class LeftoverAudit
             if (Environment.GetEnvironmentVariable("LEFT") is not null && turns >= TurnsMax)
             {
                 Console.Write(string.Concat(left.Select(l => $"LEFT {l.Key.Name} {l.Value} {BoundOf(l.Key.Node, l.Key.Name)} {Kernel.Seed} {l.Key.Node.Name}\nVIA {l.Key.Name} :: {Describe(l).Trim()}\n")));
-                if (turns == TurnsMax && measure == Census.OfStores) { return TurnsMax - 3; }
                 return turns;
             }
             if (turns >= TurnsMax)

@@ -76,7 +76,14 @@ internal sealed partial class MemoryCensus
         {
             return;
         }
-        int count = value is Array array ? (isPart ? 0 : Count(array)) : shape.Count?.Invoke(value) ?? 0;
+        int count = value switch
+        {
+            Array array => isPart ? 0 : Count(array),
+
+            // Its next task removes those that have ended.
+            List<Task> tasks when place.Field == "Broker RunningTasks._tasks" => tasks.Count(static task => !task.IsCompleted),
+            _ => shape.Count?.Invoke(value) ?? 0,
+        };
         if (count > 0 && IsNewIn(place.Field, value))
         {
             Note(place, count);

@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Storage.Metadata;
 
 namespace StreamHouse.Tests.Metadata;
 
@@ -33,6 +34,26 @@ public abstract class ObjectLedgerContract : MetadataStoreContract
         Clock.Advance(Minute);
         (await PendingAsync()).ShouldBe([objects[0]]);
         (await Store.MeasureObjectsAsync(Ct)).Objects.ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task Pruning_removes_old_epochs_below_the_log_start()
+    {
+        Lease lease = await LedPartitionAsync();
+        long first = lease.Epoch;
+        for (int offset = 0; offset < 5; offset++)
+        {
+            await CommitRunAsync(lease, offset, offset + 1);
+            lease = await TakeAsync(lease.Partition, Id(1));
+        }
+        await Store.AdvanceLogStartAsync(lease.Partition, Id(1), lease.Epoch, 3, Ct);
+        await Store.PruneAsync(100, Ct);
+        (await Store.ListLeaderEpochsAsync(lease.Partition, Ct)).Count.ShouldBe(5, "a former leader may still repeat a commit");
+
+        await Sql.WriteAsync(s => s.Execute($"UPDATE partition_leases SET epoch = epoch + {ManifestSql.EpochsKept}"), Ct);
+        await Store.PruneAsync(100, Ct);
+
+        (await Store.ListLeaderEpochsAsync(lease.Partition, Ct)).ShouldBe([new(first + 2, 2), new(first + 3, 3), new(first + 4, 4)]);
     }
 
     [Fact]

@@ -40,6 +40,22 @@ public abstract class UsageStoreContract : MetadataStoreContract
     }
 
     [Fact]
+    public async Task Old_counts_are_removed_although_no_report_follows()
+    {
+        await ReportAsync((await CreateTopicAsync()).Id, 1, 1);
+        Clock.Advance(TimeSpan.FromHours(CostReport.HoursMax));
+        await Store.PruneAsync(100, Ct);
+        (await CountAsync()).ShouldBe(2);
+
+        Clock.Advance(TimeSpan.FromHours(1));
+        await Store.PruneAsync(100, Ct);
+
+        (await CountAsync()).ShouldBe(0);
+
+        Task<long?> CountAsync() => Sql.ReadAsync(s => s.Scalar("SELECT (SELECT count(*) FROM topic_usage) + (SELECT count(*) FROM usage_reports)"), Ct);
+    }
+
+    [Fact]
     public async Task Agent_group_sees_its_own_topics_and_the_deleted_ones_that_were_used()
     {
         await CreateTopicAsync("staged", group: "staging");

@@ -107,6 +107,30 @@ public class NodeLogSpaceTests
     }
 
     [Fact]
+    public void A_recovery_keeps_no_index_of_a_deleted_topic_but_knows_that_its_files_have_batches()
+    {
+        LogRig first = new LogRig().Open();
+        first.Append(5, 0, 100);
+        first.FallIdle();
+        first.Groups[5] = first.Groups[5] with { Deleted = true };
+
+        LogRig rig = first.Reopen();
+
+        rig.Log.Groups.ShouldBe(0);
+        rig.Log.MayHold(5).ShouldBeTrue();
+        for (int offset = 0; offset < 40; offset++)
+        {
+            rig.Append(1, offset, 20_000);
+            rig.Device.Pump();
+            rig.Log.MarkTiered(1, offset + 1);
+            rig.Device.Pump();
+        }
+        rig.Log.MayHold(5).ShouldBeFalse();
+        rig.Groups[1] = rig.Groups[1] with { TieredEnd = 40 };
+        rig.Reopen().Recovery.GroupsMet.ShouldBe([1]);
+    }
+
+    [Fact]
     public void Trim_hints_ride_in_the_padding_of_frames()
     {
         LogRig rig = new LogRig().Open();

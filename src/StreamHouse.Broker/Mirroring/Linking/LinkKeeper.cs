@@ -24,7 +24,7 @@ internal sealed class LinkKeeper(
     private readonly ReportKeeper _reports = new(services);
 
     /// <summary>The number of things that it remembers only while mirrors are copied or promoted.</summary>
-    public int Notes => copiers.Readings + stewards.PromotionNotes;
+    public int Notes => copiers.Readings + stewards.Notes;
 
     public void Start()
     {

@@ -28,8 +28,8 @@ internal sealed class Stewards(
 
     private readonly List<Promoter> _promoters = [];
 
-    /// <summary>See <see cref="Promoter.Notes"/>.</summary>
-    public int PromotionNotes => _promoters.Sum(static promoter => promoter.Notes);
+    /// <summary>The number of things that the links have noted about promotions and unread groups.</summary>
+    public int Notes => _promoters.Sum(static promoter => promoter.Notes) + _rounds.Sum(static rounds => rounds?.Notes ?? 0);
 
     /// <summary>The time since the stored group offsets of each running mirror were read. Empty in the other processes.</summary>
     public IEnumerable<(string Topic, string Link, TimeSpan Age)> OffsetAges =>
