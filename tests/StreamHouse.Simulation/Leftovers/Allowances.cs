@@ -26,10 +26,15 @@ internal static class Allowances
         (ActivitySample.KeptSteps, "The console's graphs", ["Broker ActivityHistory._samples", "Broker ActivityHistory._recent"]),
         (Timeline.EventsMax, "The console's timeline", ["Broker ClusterTimeline._events"]),
         (1000, "One entry for each text of a statement", ["Storage SqlSession._statements", "Replication Recorder._texts", "Replication Replayer._commands"]),
-        (50_000, "The findings of the last pass, which a former maintainer keeps", ["Broker ObjectFindings._dense", "Broker OrphanSorter._logged"]),
+        (50_000, "The findings of the last pass, which a former maintainer keeps",
+        [
+            "Broker ObjectFindings._dense", "Broker ObjectFindings._stillDense", "Broker ObjectFindings._failedAt", "Broker OrphanSorter._logged",
+        ]),
         (64, "The choices of holders in the view that it has counted last", ["Broker ReplicaTally._alike"]),
         (16_384, "The log of the metadata, until its next snapshot", ["Raft EntryList._slots"]),
         (1024, "Pools, which grow only to their peak", ["Raft EntryPool._idle", "Raft EntryPool._series", "Raft Worker._spareBatches"]),
+        (1000, "The statements of the last transaction", ["Replication Recorder._statements"]),
+        (20_000, "ReaderStarts.ReadersMax", ["Broker ReaderStarts._newer", "Broker ReaderStarts._older"]),
         (20_000, "ViewStep.RowsMax", ["Broker ClusterView.Step"]),
     ];
 
@@ -67,7 +72,7 @@ internal static class Allowances
         (64, "The loops, the waits and the calls that always run",
         [
             "timers", "Broker GroupCoordinator._stop", "Broker LinkKeeper._stop", "Broker RunningTasks._tasks", "Broker TaskWaits.",
-            "Replication NodeTasks.", "Replication NodeCalls.", "Replication Newsroom._changed", "Replication RecordedStatement.Values",
+            "Replication NodeTasks.", "Replication NodeCalls.", "Replication Newsroom._changed",
         ]),
     ];
 

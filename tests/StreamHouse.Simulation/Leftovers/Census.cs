@@ -1,3 +1,4 @@
+using StreamHouse.Broker;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Simulation.World.Nodes;
 using StreamHouse.Storage.Metadata;
@@ -13,7 +14,14 @@ internal static class Census
     public static Dictionary<string, long> OfStores(SimNode node)
     {
         IEnumerable<string> keys = node.Machine is { Node: not null } machine ? machine.Folder.Files.Stored.Keys : node.World.Bucket.Objects.Keys;
-        Dictionary<string, long> sizes = keys.CountBy(KindOf).ToDictionary(kind => $"objects {kind.Key}", kind => (long)kind.Value);
+
+        // A running server stores and deletes its probe again and again.
+        string[] probes =
+        [
+            .. node.World.Nodes.Select(server => server.Broker?.Engine.Core.Start).OfType<BrokerStart>()
+                .Select(start => SegmentKeys.Probe(start.ClusterId, start.Milestones.Process)),
+        ];
+        Dictionary<string, long> sizes = keys.Except(probes).CountBy(KindOf).ToDictionary(kind => $"objects {kind.Key}", kind => (long)kind.Value);
 
         // The simulated database completes at once.
         List<(string Table, long Rows)> tables = node.Machine?.Node is null ? node.World.Database.Executor.ReadAsync(CountRows, default).Result
@@ -29,6 +37,7 @@ internal static class Census
     public static MemoryCensus WalkMemory(SimNode node)
     {
         List<object?> timers = [.. node.World.Kernel.TimersOf(node.Process).Select(timer => timer.State).OfType<ITimer>()];
+        if (Environment.GetEnvironmentVariable("LEFT") == "3" && timers.Count > 64) { Console.WriteLine("TM " + node.Name + " " + string.Join(", ", node.World.Kernel.TimersOf(node.Process).Where(t => t.State is ITimer).CountBy(t => $"{TimeSpan.FromTicks(t.Due - node.World.Kernel.Now.Ticks).TotalSeconds:F0}s {t.State!.GetType().GetField("_state", (System.Reflection.BindingFlags)36)?.GetValue(t.State)?.GetType().Name}").OrderByDescending(c => c.Value).Take(6))); } // DEBUG
         MemoryCensus memory = new();
         memory.Sizes["timers"] = timers.Count;
         memory.Add("the engine", [node.Broker?.Engine.Parts.Follower?.View, node.Broker, node.Machine?.Node, node.Machine?.ReplicaHost]);

@@ -24,6 +24,18 @@ public sealed class EndedMirrorTests : MirrorRig
     }
 
     [Fact]
+    public async Task Stall_is_forgotten_with_its_mirror()
+    {
+        await CreateAsync();
+        Source.Deleted = "t";
+        await Eventually.TrueAsync(() => Notes >= 2);
+
+        await Rig.Broker.TopicAdmin.DeleteAsync(Topic.Id, Ct);
+
+        await Eventually.TrueAsync(() => Notes == 0);
+    }
+
+    [Fact]
     public async Task Unreadable_group_is_forgotten_with_its_mirror()
     {
         Source.Groups = ["denied"];

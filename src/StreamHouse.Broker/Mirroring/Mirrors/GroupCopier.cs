@@ -57,6 +57,16 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
 
     private IEnumerable<StoredMirror> All => services.Book.Rows.Mirrors.Where(m => m.Link.Equals(link, StringComparison.OrdinalIgnoreCase));
 
+    /// <summary>The number of things that it has noted about waiting mirrors.</summary>
+    public int Notes => _waitingSince.Count + _stalled.Count;
+
+    /// <summary>Forgets the stalls of deleted mirrors. It has the same caller as <see cref="NoteStallsAsync"/>.</summary>
+    public void ForgetDeleted()
+    {
+        _waitingSince = _waitingSince.Where(m => services.Catalog.Find(m.Key) is not null).ToDictionary();
+        _stalled = [.. _stalled.Where(topic => services.Catalog.Find(topic) is not null)];
+    }
+
     /// <summary>Notes the mirrors whose sources are deleted, or that have long waited while the source has answered. One caller at a time.</summary>
     /// <param name="cluster">Describes the sources of all running mirrors. Null if the source is away.</param>
     /// <param name="ct">Cancels the call.</param>

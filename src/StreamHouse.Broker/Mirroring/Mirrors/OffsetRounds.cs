@@ -30,8 +30,8 @@ internal sealed class OffsetRounds(LinkServices services, GroupCopier groups)
     /// <summary>The running mirrors that the offsets of the others pass. Any thread may read it.</summary>
     public IReadOnlyList<TopicId> Slow => _slow;
 
-    /// <summary>The number of reasons that it has noted for unread groups.</summary>
-    public int Notes => _unread.Count + _unreadOfStored.Count;
+    /// <summary>The number of things that it has noted about unread groups and waiting mirrors.</summary>
+    public int Notes => _unread.Count + _unreadOfStored.Count + groups.Notes;
 
     /// <summary>Notes the link's mirrors. Null if another process is the steward.</summary>
     public void Follow(List<StoredMirror>? mirrors)
@@ -40,6 +40,7 @@ internal sealed class OffsetRounds(LinkServices services, GroupCopier groups)
         HashSet<TopicId> present = [.. (mirrors ?? []).Select(static m => m.Topic)];
         _unread = _unread.Where(m => present.Contains(m.Key)).ToDictionary();
         _unreadOfStored = _unreadOfStored.Where(m => present.Contains(m.Key)).ToDictionary();
+        groups.ForgetDeleted();
         _copiedAt = (mirrors ?? []).Where(m => m is { IsPaused: false, Groups.Length: > 0, Phase: not MirrorPhase.Promoted })
             .ToDictionary(m => m.Topic, m => _copiedAt.GetValueOrDefault(m.Topic, services.Clock.GetTimestamp()));
     }

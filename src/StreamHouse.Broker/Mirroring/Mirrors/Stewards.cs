@@ -28,7 +28,7 @@ internal sealed class Stewards(
 
     private readonly List<Promoter> _promoters = [];
 
-    /// <summary>The number of things that the links have noted about promotions and unread groups.</summary>
+    /// <summary>The number of things that the links have noted about promotions and groups.</summary>
     public int Notes => _promoters.Sum(static promoter => promoter.Notes) + _rounds.Sum(static rounds => rounds?.Notes ?? 0);
 
     /// <summary>The time since the stored group offsets of each running mirror were read. Empty in the other processes.</summary>

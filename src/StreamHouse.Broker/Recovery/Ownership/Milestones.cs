@@ -25,6 +25,9 @@ internal sealed class Milestones(OwnerServices services, OwnerGuard guard)
 
     private readonly MilestoneObjects _objects = services.Milestones;
 
+    /// <summary>The id in the key of this process's probe.</summary>
+    public Guid Process => services.Process;
+
     /// <summary>Sets the first milestone of this process.</summary>
     /// <exception cref="BrokerException">The database no longer owns the bucket.</exception>
     public async Task StartAsync(CancellationToken ct)
