@@ -35,7 +35,7 @@ internal sealed class ColdFleet : Scenario
 
     public override string Name => Title;
 
-    public override bool AuditsLeftovers(ulong seed) => true;
+    public override bool AuditsLeftovers => true;
 
     public override async Task RunAsync(SimRun run)
     {

@@ -41,6 +41,9 @@ internal sealed class SimClock(SimProcess process) : TimeProvider
         return timer;
     }
 
+    /// <summary>The state that the callback of a timer gets.</summary>
+    public static object? StateOf(ITimer timer) => (timer as ClockTimer)?.State;
+
     private TimeSpan Elapsed => (process.Kernel.Now - _bootedAt) * Rate;
 
     private sealed class ClockTimer : ITimer
@@ -59,6 +62,8 @@ internal sealed class SimClock(SimProcess process) : TimeProvider
             _callback = callback;
             _state = state;
         }
+
+        public object? State => _state;
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {

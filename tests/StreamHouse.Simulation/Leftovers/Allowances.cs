@@ -64,6 +64,7 @@ internal static class Allowances
             "rows partition_leases", "Broker LedPartitions._writers", "Broker LedPartitions._unreplicated", "Broker LedPartitions._refused",
             "Broker GroupShards._led", "Broker LeaseKeeper._assigned",
         ]),
+        (4 * 32, "The loops of each shard begin together after a leap. Each call has a time limit", ["calls to the leader"]),
         (64, "The leases of the last hand-over that a server has missed", ["Broker HandOver.Miss.Leases"]),
         (16, "A few for each link, or a single spare",
         [

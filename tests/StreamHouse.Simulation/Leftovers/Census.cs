@@ -1,5 +1,7 @@
 using StreamHouse.Broker;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Replication.Routing;
+using StreamHouse.Simulation.Kernel;
 using StreamHouse.Simulation.World.Nodes;
 using StreamHouse.Storage.Metadata;
 
@@ -36,10 +38,12 @@ internal static class Census
 
     public static MemoryCensus WalkMemory(SimNode node)
     {
-        List<object?> timers = [.. node.World.Kernel.TimersOf(node.Process).Select(timer => timer.State).OfType<ITimer>()];
-        if (Environment.GetEnvironmentVariable("LEFT") == "3" && timers.Count > 64) { Console.WriteLine("TM " + node.Name + " " + string.Join(", ", node.World.Kernel.TimersOf(node.Process).Where(t => t.State is ITimer).CountBy(t => $"{TimeSpan.FromTicks(t.Due - node.World.Kernel.Now.Ticks).TotalSeconds:F0}s {t.State!.GetType().GetField("_state", (System.Reflection.BindingFlags)36)?.GetValue(t.State)?.GetType().Name}").OrderByDescending(c => c.Value).Take(6))); } // DEBUG
+        List<ITimer> timers = [.. node.World.Kernel.TimersOf(node.Process).Select(timer => timer.State).OfType<ITimer>()];
         MemoryCensus memory = new();
-        memory.Sizes["timers"] = timers.Count;
+        foreach ((bool isOfCall, int count) in timers.CountBy(timer => SimClock.StateOf(timer) is LeaderFinder))
+        {
+            memory.Sizes[isOfCall ? "calls to the leader" : "timers"] = count;
+        }
         memory.Add("the engine", [node.Broker?.Engine.Parts.Follower?.View, node.Broker, node.Machine?.Node, node.Machine?.ReplicaHost]);
         memory.Add("a timer", timers);
         return memory;

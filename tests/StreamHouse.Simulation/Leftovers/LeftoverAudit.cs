@@ -7,7 +7,6 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Simulation.Checkers;
 using StreamHouse.Simulation.Kernel;
 using StreamHouse.Simulation.Mixed;
-using StreamHouse.Simulation.Runner; // DEBUG
 using StreamHouse.Simulation.World;
 using StreamHouse.Simulation.World.Network;
 using StreamHouse.Simulation.World.Nodes;
@@ -27,13 +26,14 @@ internal sealed class LeftoverAudit
 
     // The longest default delay is 30 days.
     private static readonly TimeSpan Leap = TimeSpan.FromDays(32);
+    private static readonly TimeSpan ShortWork = TimeSpan.FromSeconds(0.5);
+    private static readonly TimeSpan LongWork = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     private readonly Dictionary<SimWorld, Dictionary<string, long>> _firstStores = [];
     private readonly Dictionary<SimNode, Dictionary<string, long>> _firstMemory = [];
     private readonly SimWorld _world;
     private bool _hasRun;
-    private double _ms, _firstMs; // DEBUG
 
     /// <summary>Create it before the first server starts.</summary>
     public LeftoverAudit(SimWorld world)
@@ -54,7 +54,6 @@ internal sealed class LeftoverAudit
             return;
         }
         _hasRun = true;
-        TimeSpan t0 = ThreadTime.Now; long s0 = Kernel.Steps; // DEBUG
         Kernel.Trace.Add("audit", $"deletes everything");
         foreach (SimWorld world in _world.WithRegions.Where(world => world.Nodes.Count > 0))
         {
@@ -64,9 +63,10 @@ internal sealed class LeftoverAudit
             await OrderAsync(world, DeleteQueuesAsync);
             await OrderAsync(world, DeleteSettingsAsync);
         }
-        int turns = await AwaitFirstSizesAsync(Census.OfStores, 0);
-        turns += 100 * await AwaitFirstSizesAsync(Census.OfMemory, 0);
-        if (Environment.GetEnvironmentVariable("LEFT") is not null) { Console.WriteLine($"TURNS {turns} {(ThreadTime.Now - t0).TotalMilliseconds:F1} {Kernel.Steps - s0} {_ms:F1} {_firstMs:F1}"); Console.Write(string.Concat(Nodes.Where(n => n.Broker is not null && Environment.GetEnvironmentVariable("LEFT") == "2").SelectMany(n => Census.OfAll(n).Where(s => s.Value > FirstOf(n, s.Key)).Select(s => $"USED {s.Key}={s.Value}={Allowances.Of(s.Key)}\n")))); }
+
+        // A look at the memory costs more, and is in vain while the stores still change.
+        await AwaitFirstSizesAsync(Census.OfStores);
+        await AwaitFirstSizesAsync(Census.OfMemory);
     }
 
     private static async Task<bool> DeleteTopicsAsync(LocalBroker broker)
@@ -106,7 +106,6 @@ internal sealed class LeftoverAudit
 
     private void MeasureFirst(SimNode node)
     {
-        TimeSpan t0 = ThreadTime.Now; // DEBUG
         if (!_firstStores.ContainsKey(node.World))
         {
             _firstStores[node.World] = Census.OfStores(node);
@@ -115,7 +114,6 @@ internal sealed class LeftoverAudit
         {
             _firstMemory[node] = Census.OfMemory(node);
         }
-        _firstMs += (ThreadTime.Now - t0).TotalMilliseconds; // DEBUG
     }
 
     private async Task OrderAsync(SimWorld world, Func<LocalBroker, Task<bool>> order)
@@ -137,40 +135,31 @@ internal sealed class LeftoverAudit
     }
 
     // It ends with the first turn without any excess. If none comes, only that counts which is too large in all of the last turns, because work in
-    // progress shows only in some. Returns the number of turns so far.
-    private async Task<int> AwaitFirstSizesAsync(Func<SimNode, Dictionary<string, long>> measure, int turns)
+    // progress shows only in some.
+    private async Task AwaitFirstSizesAsync(Func<SimNode, Dictionary<string, long>> measure)
     {
-        Dictionary<(SimNode Node, string Name), long>? left = null;
-        for (; ; await Calendar.TurnAsync(Kernel, Nodes, Leap, TimeSpan.FromSeconds(turns++ < TurnsMax / 2 ? 0.5 : 5)))
+        Dictionary<(SimNode Node, string Name), long>? lasting = null;
+        for (int turn = 0; turn <= TurnsMax; turn++)
         {
+            await (turn == 0 ? Task.CompletedTask : Calendar.TurnAsync(Kernel, Nodes, Leap, turn <= TurnsMax / 2 ? ShortWork : LongWork));
             if (Nodes.FirstOrDefault(node => node.Broker is null) is { } absent)
             {
-                Require(turns < TurnsMax, $"{absent.Name} does not serve after the deletion of all topics.");
+                Require(turn < TurnsMax, $"{absent.Name} does not serve after the deletion of all topics.");
                 continue;
             }
-            TimeSpan t0 = ThreadTime.Now; // DEBUG
-            left = Nodes.SelectMany(node => FindExcess(node, measure(node)))
-                .Where(found => turns <= TurnsMax - LastTurns || left?.ContainsKey(found.Key) != false).ToDictionary();
-            _ms += (ThreadTime.Now - t0).TotalMilliseconds; // DEBUG
-            if (Environment.GetEnvironmentVariable("LEFT") == "3") { Console.WriteLine($"T {turns} {Kernel.Steps} {string.Join(",", left.Select(l => $"{l.Key.Name}={l.Value}").Distinct())}"); } // DEBUG
+            var left = Nodes.SelectMany(node => FindExcess(node, measure(node))).Where(found => lasting?.ContainsKey(found.Key) != false).ToDictionary();
             if (left.Count == 0)
             {
-                return turns;
+                return;
             }
-            if (Environment.GetEnvironmentVariable("LEFT") is not null && turns >= TurnsMax)
-            {
-                Console.Write(string.Concat(left.Select(l => $"LEFT {l.Key.Name} {l.Value} {BoundOf(l.Key.Node, l.Key.Name)} {Kernel.Seed} {l.Key.Node.Name}\nVIA {l.Key.Name} :: {Describe(l).Trim()}\n")));
-                return turns;
-            }
-            if (turns >= TurnsMax)
-            {
-                throw new InvariantException($"Everything was deleted long ago, but this is left:{string.Concat(left.Select(Describe))}");
-            }
+            lasting = turn > TurnsMax - LastTurns ? left : null;
         }
+        throw new InvariantException($"Everything was deleted long ago, but this is left:{string.Concat(lasting!.Select(Describe))}");
     }
 
-    private IEnumerable<KeyValuePair<(SimNode, string), long>> FindExcess(SimNode node, Dictionary<string, long> sizes) =>
-        sizes.Where(size => size.Value > FirstOf(node, size.Key) && size.Value > Allowances.Of(size.Key)).Select(size => KeyValuePair.Create((node, size.Key), size.Value));
+    private IEnumerable<KeyValuePair<(SimNode Node, string Name), long>> FindExcess(SimNode node, Dictionary<string, long> sizes) => sizes
+        .Where(size => size.Value > FirstOf(node, size.Key) && size.Value > Allowances.Of(size.Key))
+        .Select(size => KeyValuePair.Create((node, size.Key), size.Value));
 
     private long FirstOf(SimNode node, string name) => _firstStores[node.World].GetValueOrDefault(name) + _firstMemory[node].GetValueOrDefault(name);
 

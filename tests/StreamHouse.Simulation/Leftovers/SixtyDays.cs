@@ -28,7 +28,7 @@ internal sealed class SixtyDays(string name, Durability[] durabilities) : Scenar
 
     public override string Name => name;
 
-    public override bool AuditsLeftovers(ulong seed) => true;
+    public override bool AuditsLeftovers => true;
 
     public override async Task RunAsync(SimRun run)
     {
@@ -76,7 +76,6 @@ internal sealed class SixtyDays(string name, Durability[] durabilities) : Scenar
             where after > Math.Max((before * 1.08) + 8, Allowances.DuringChurn(name) * servers)
             select $"\n    {name} from at most {before} to at least {after}";
         string growth = string.Concat(grown);
-        if (Environment.GetEnvironmentVariable("LEFT") is not null) { Console.WriteLine("GROW" + growth); Console.WriteLine("BIG " + string.Join(", ", later[^1].Where(s => s.Value > 40 || s.Key.StartsWith("obj")).Select(s => $"{s.Key} {earlier[0].GetValueOrDefault(s.Key)}>{s.Value}"))); return; }
         Require(growth.Length == 0, $"Between days {Earlier.Last} and {Later.First}, these have still grown:{growth}");
     }
 }

@@ -30,7 +30,7 @@ internal sealed class MixedScenario(string name = "mixed", Feature[]? only = nul
 
     public override string Name => name;
 
-    public override bool AuditsLeftovers(ulong seed) => true;
+    public override bool AuditsLeftovers => true;
 
     public override async Task RunAsync(SimRun run)
     {

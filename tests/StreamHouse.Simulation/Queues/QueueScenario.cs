@@ -15,7 +15,7 @@ internal sealed class QueueScenario : Scenario
 {
     public override string Name => "queues";
 
-    public override bool AuditsLeftovers(ulong seed) => true;
+    public override bool AuditsLeftovers => true;
 
     public override async Task RunAsync(SimRun run)
     {

@@ -13,7 +13,7 @@ internal sealed class ShareMembers : Scenario
 
     public override string Name => "share members";
 
-    public override bool AuditsLeftovers(ulong seed) => true;
+    public override bool AuditsLeftovers => true;
 
     public override async Task RunAsync(SimRun run)
     {

@@ -8,7 +8,7 @@ internal sealed class QuorumTopics : Scenario
 {
     public override string Name => "quorum";
 
-    public override bool AuditsLeftovers(ulong seed) => true;
+    public override bool AuditsLeftovers => true;
 
     public override async Task RunAsync(SimRun run)
     {
@@ -39,7 +39,7 @@ internal sealed class PlannedQuorum : Scenario
 {
     public override string Name => "planned quorum";
 
-    public override bool AuditsLeftovers(ulong seed) => true;
+    public override bool AuditsLeftovers => true;
 
     public override async Task RunAsync(SimRun run)
     {

@@ -33,7 +33,7 @@ internal sealed class MirrorScenario(MirrorStory? only = null, string name = "mi
 
     public override string Name => name;
 
-    public override bool AuditsLeftovers(ulong seed) => only is null;
+    public override bool AuditsLeftovers => only is null;
 
     public override async Task RunAsync(SimRun run)
     {

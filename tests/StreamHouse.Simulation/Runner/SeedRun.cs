@@ -29,7 +29,7 @@ internal static class SeedRun
                 breakIt?.Invoke(world);
                 run = new SimRun(world, kernel.Random.Fork(), withoutFaults ?? new HashSet<int>())
                 {
-                    Leftovers = scenario.AuditsLeftovers(seed) ? new(world) : null,
+                    Leftovers = scenario.AuditsLeftovers ? new(world) : null,
                 };
                 await scenario.RunAsync(run);
                 await run.AuditLeftoversAsync();

@@ -17,7 +17,7 @@ internal sealed class AbsentMetadata : Scenario
 
     public override string Name => "absent metadata";
 
-    public override bool AuditsLeftovers(ulong seed) => true;
+    public override bool AuditsLeftovers => true;
 
     public override async Task RunAsync(SimRun run)
     {

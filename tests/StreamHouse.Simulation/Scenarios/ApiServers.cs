@@ -15,7 +15,7 @@ internal sealed class ApiServers : Scenario
 
     public override string Name => "api servers";
 
-    public override bool AuditsLeftovers(ulong seed) => true;
+    public override bool AuditsLeftovers => true;
 
     public override async Task RunAsync(SimRun run)
     {

@@ -19,7 +19,7 @@ internal sealed class CompactedTopic : Scenario
 
     public override string Name => "compaction";
 
-    public override bool AuditsLeftovers(ulong seed) => true;
+    public override bool AuditsLeftovers => true;
 
     public override async Task RunAsync(SimRun run)
     {

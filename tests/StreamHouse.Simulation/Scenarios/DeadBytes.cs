@@ -23,7 +23,7 @@ internal sealed class DeadBytes : Scenario
 
     public override string Name => "dead bytes";
 
-    public override bool AuditsLeftovers(ulong seed) => true;
+    public override bool AuditsLeftovers => true;
 
     public override async Task RunAsync(SimRun run)
     {

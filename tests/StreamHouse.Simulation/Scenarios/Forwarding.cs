@@ -8,7 +8,7 @@ internal sealed class Forwarding : Scenario
 {
     public override string Name => "forwarding";
 
-    public override bool AuditsLeftovers(ulong seed) => true;
+    public override bool AuditsLeftovers => true;
 
     public override async Task RunAsync(SimRun run)
     {

@@ -17,7 +17,7 @@ internal sealed class GroupProtocols : Scenario
 
     public override string Name => "group protocols";
 
-    public override bool AuditsLeftovers(ulong seed) => true;
+    public override bool AuditsLeftovers => true;
 
     public override async Task RunAsync(SimRun run)
     {

@@ -14,7 +14,7 @@ internal sealed class LateSchemas : Scenario
 {
     public override string Name => "late schemas";
 
-    public override bool AuditsLeftovers(ulong seed) => true;
+    public override bool AuditsLeftovers => true;
 
     public override Task RunAsync(SimRun run)
     {

@@ -12,7 +12,7 @@ internal sealed class LongWrites : Scenario
 {
     public override string Name => "long writes";
 
-    public override bool AuditsLeftovers(ulong seed) => true;
+    public override bool AuditsLeftovers => true;
 
     public override async Task RunAsync(SimRun run)
     {

@@ -26,7 +26,7 @@ internal sealed class LostStores : Scenario
 
     public override string Name => "lost stores";
 
-    public override bool AuditsLeftovers(ulong seed) => true;
+    public override bool AuditsLeftovers => true;
 
     public override async Task RunAsync(SimRun run)
     {

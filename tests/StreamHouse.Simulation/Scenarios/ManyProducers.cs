@@ -14,7 +14,7 @@ internal sealed class ManyProducers : Scenario
 
     public override string Name => "many producers";
 
-    public override bool AuditsLeftovers(ulong seed) => true;
+    public override bool AuditsLeftovers => true;
 
     public override async Task RunAsync(SimRun run)
     {

@@ -15,7 +15,7 @@ internal sealed class Moves : Scenario
 
     public override string Name => "moves";
 
-    public override bool AuditsLeftovers(ulong seed) => true;
+    public override bool AuditsLeftovers => true;
 
     public override async Task RunAsync(SimRun run)
     {

@@ -16,7 +16,7 @@ internal sealed class References : Scenario
 
     public override string Name => "references";
 
-    public override bool AuditsLeftovers(ulong seed) => true;
+    public override bool AuditsLeftovers => true;
 
     public override async Task RunAsync(SimRun run)
     {

@@ -11,8 +11,8 @@ internal abstract class Scenario
     /// <summary>A run that takes more steps counts as endless.</summary>
     public virtual long StepsMax => 20_000_000;
 
-    /// <summary>Whether the run of a seed ends with the audit of leftovers.</summary>
-    public virtual bool AuditsLeftovers(ulong seed) => false;
+    /// <summary>Whether each run ends with the audit of leftovers.</summary>
+    public virtual bool AuditsLeftovers => false;
 
     /// <summary>Builds the world, lets it work with faults, heals it, and audits the result.</summary>
     public abstract Task RunAsync(SimRun run);

@@ -18,7 +18,7 @@ internal sealed class SharedCluster : Scenario
 {
     public override string Name => "cluster";
 
-    public override bool AuditsLeftovers(ulong seed) => true;
+    public override bool AuditsLeftovers => true;
 
     public override async Task RunAsync(SimRun run)
     {

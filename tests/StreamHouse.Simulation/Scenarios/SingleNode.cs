@@ -13,7 +13,7 @@ internal sealed class SingleNode : Scenario
 {
     public override string Name => "single";
 
-    public override bool AuditsLeftovers(ulong seed) => true;
+    public override bool AuditsLeftovers => true;
 
     public override async Task RunAsync(SimRun run)
     {

@@ -21,7 +21,7 @@ internal sealed class Transactions(bool isLocal) : Scenario
 
     public override string Name => isLocal ? "local transactions" : "transactions";
 
-    public override bool AuditsLeftovers(ulong seed) => true;
+    public override bool AuditsLeftovers => true;
 
     public override async Task RunAsync(SimRun run)
     {

@@ -14,7 +14,7 @@ internal sealed class ZoneReaders : Scenario
 
     public override string Name => "zone readers";
 
-    public override bool AuditsLeftovers(ulong seed) => true;
+    public override bool AuditsLeftovers => true;
 
     public override async Task RunAsync(SimRun run)
     {

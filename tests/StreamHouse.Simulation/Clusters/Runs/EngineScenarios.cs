@@ -40,7 +40,7 @@ internal sealed class RaftEngines : Scenario
     public static Task SettleAsync(SimRun run, SimCluster cluster) => run.UntilAsync(
         () => cluster.IsSettled() && cluster.Machines.All(m => m.IsHeld || m.Engine!.Broker is not null), "a cluster whose engines all serve");
 
-    public override bool AuditsLeftovers(ulong seed) => true;
+    public override bool AuditsLeftovers => true;
 
     public override async Task RunAsync(SimRun run)
     {
