@@ -16,7 +16,7 @@ internal sealed class SixtyDays(string name, Durability[] durabilities) : Scenar
     // A restart would hide what grows in memory.
     private const int LastDayWithRestarts = 24;
 
-    // Deleted objects are remembered for 30 days, and the first ones expire after seven.
+    // Deleted topics are remembered for 30 days, and the first records expire after seven.
     private static readonly (int First, int Last) Earlier = (40, 46);
     private static readonly (int First, int Last) Later = (54, 60);
 
