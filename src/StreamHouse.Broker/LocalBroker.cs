@@ -212,6 +212,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
         }
         _core.Pinned.DropIdle();
         ProducerLimit.Enforce(Engine.Led.All, _core.Memory.Options.ProducersMax);
+        Engine.Led.ForgetRefusals(Topics);
         _role.DropUnused();
         Peer.DropUnused();
         Buffers.DropIdle();
@@ -241,6 +242,7 @@ public sealed class LocalBroker : IBroker, IAsyncDisposable
             await role.Engine.Core.NodeLog.DisposeAsync();
             throw;
         }
+        role.Engine.Core.ForgetFindings();
         LocalBroker broker = new(role);
         broker.Start();
         return broker;

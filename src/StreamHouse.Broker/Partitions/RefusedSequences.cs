@@ -26,10 +26,14 @@ internal sealed class RefusedSequences(int producersMax, TimeProvider clock)
     private static readonly TimeSpan ResentWithin = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();
+    private long _addedAt = clock.GetTimestamp();
     private int _count;
 
     /// <summary>Whether nothing is remembered. Then appends need no lock.</summary>
     public bool IsEmpty => Volatile.Read(ref _count) == 0;
+
+    /// <summary>Whether all producers have given up the batches that it may remember.</summary>
+    public bool IsOutdated => clock.GetElapsedTime(Volatile.Read(ref _addedAt)) > KeptFor;
 
     // Most partitions never refuse a batch, so these are created at the first use.
     private Dictionary<long, Refused> Lowest => field ??= [];
@@ -48,6 +52,7 @@ internal sealed class RefusedSequences(int producersMax, TimeProvider clock)
     /// <summary>Remembers a refused batch, unless an earlier one of its producer is remembered.</summary>
     public void Add(in ProducerStamp stamp, in AppendResult refusal)
     {
+        Volatile.Write(ref _addedAt, clock.GetTimestamp());
         if (stamp.MarkerNumber is not null)
         {
             return; // a marker has no sequence, so it leaves no gap

@@ -28,6 +28,18 @@ internal sealed class Promoter(
     private readonly Dictionary<(TopicId, int Attempt), (IReadOnlyList<long> Ends, long Since)> _standing = [];
     private (OffsetSnapshot Offsets, List<StoredMirror> For)? _pending;
 
+    /// <summary>The number of things that it has noted about promotions.</summary>
+    public int Notes
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _olderAtSource.Count + _standing.Count;
+            }
+        }
+    }
+
     /// <summary>Takes the next step for each promotion.</summary>
     public async Task StepAsync(List<StoredMirror> mirrors, CancellationToken ct)
     {
@@ -45,6 +57,18 @@ internal sealed class Promoter(
             (string? waiting, Dictionary<TopicId, string> unread) = await FinishAsync(ready, ct);
             await TaskWaits.AllAsync(ready.Select(m => NoteAsync(m, unread.GetValueOrDefault(m.Topic) ?? waiting, ct)));
         }
+    }
+
+    /// <summary>Forgets what it has seen for promotions that have ended in any way.</summary>
+    public void KeepOnly(List<StoredMirror> promoting)
+    {
+        HashSet<TopicId> topics = [.. promoting.Select(static m => m.Topic)];
+        lock (_lock)
+        {
+            _olderAtSource.Keys.Where(topic => !topics.Contains(topic)).ToList().ForEach(topic => _olderAtSource.Remove(topic));
+            _standing.Keys.Where(key => !topics.Contains(key.Item1)).ToList().ForEach(key => _standing.Remove(key));
+        }
+        _pending = promoting.Count == 0 ? null : _pending;
     }
 
     private static string Name(List<int> partitions) => (partitions.Count == 1 ? "partition " : "partitions ")
