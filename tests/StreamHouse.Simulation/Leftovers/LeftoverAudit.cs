@@ -3,6 +3,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Simulation.Checkers;
 using StreamHouse.Simulation.Kernel;
@@ -71,6 +72,11 @@ internal sealed class LeftoverAudit
 
     private static async Task<bool> DeleteTopicsAsync(LocalBroker broker)
     {
+        // A pattern would create new mirrors.
+        foreach (MirrorRequest pattern in await broker.Mirrors.ListPatternsAsync(default))
+        {
+            await broker.Mirrors.DeletePatternAsync(pattern.Link, pattern.Pattern!, default);
+        }
         await broker.Cluster.ReadAsync(isFresh: true);
         foreach (TopicDescription topic in broker.Topics.List())
         {
