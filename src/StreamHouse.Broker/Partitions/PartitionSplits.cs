@@ -19,6 +19,9 @@ internal enum SplitStep
 /// </summary>
 internal sealed class PartitionSplits(PartitionWriter partition, Lock partitionLock, PartitionLog log, TimeProvider clock, FailureLatch latch)
 {
+    // Stands for the producers that a former leader may have waited for. A split often moves its parent, because it adds partitions.
+    private const long OfFormerLeader = -2;
+
     // franz-go retries after it has read the metadata, which it does at most every 5 s. This leaves room for two such waits.
     private static readonly TimeSpan RetryTime = TimeSpan.FromSeconds(12);
 
@@ -64,6 +67,10 @@ internal sealed class PartitionSplits(PartitionWriter partition, Lock partitionL
         {
             Settled = Refused = lease.Splits.Children.TakeWhile(s => s.SplitOffset <= lease.EndOffset).LastOrDefault().Partitions;
             Apply(lease.Splits);
+        }
+        if (IsDue)
+        {
+            (_retrying = new(clock)).Add(OfFormerLeader, RetryTime);
         }
     }
 

@@ -97,6 +97,7 @@ internal sealed class SplitScenarios(string name, Func<SimRun, SplitRun, Task> s
         await split.CreateAsync(1, Durability.Object);
         await split.AddGroupAsync("group", isClassic: run.Random.Chance(0.5));
         await split.SendAsync(split.MakeMoved(), 0);
+        await run.WorkAsync([], TimeSpan.FromSeconds(1));
         await split.BeginWithRefusalAsync();
         await run.Kernel.DelayAsync(TimeSpan.FromSeconds(5));
         KeyedRecord retried = split.MakeMoved();

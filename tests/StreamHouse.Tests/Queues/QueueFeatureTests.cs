@@ -47,7 +47,7 @@ public sealed class QueueFeatureTests
 
         await ClaimAsync(SealStep.TakeOver);
 
-        (await Should.ThrowAsync<BrokerException>(() => q.TakeAsync(waitMs: 1000))).Code.ShouldBe(BrokerErrorCode.TopicReadOnly);
+        (await Assert.ThrowsAsync<BrokerException>(() => q.TakeAsync(waitMs: 1000))).Code.ShouldBe(BrokerErrorCode.TopicReadOnly);
         await q.SettleAsync(Accept, held);
         await ClaimAsync(SealStep.Release);
         await q.ExpectAsync("b");
