@@ -30,12 +30,12 @@ internal static class Allowances
         [
             "Broker ObjectFindings._dense", "Broker ObjectFindings._stillDense", "Broker ObjectFindings._failedAt", "Broker OrphanSorter._logged",
         ]),
-        (64, "The choices of holders in the view that it has counted last", ["Broker ReplicaTally._alike"]),
+        (64, "The partitions and holders of the view that it has counted last", ["Broker ReplicaTally._alike", "Broker ReplicaTally._keys"]),
         (16_384, "The log of the metadata, until its next snapshot", ["Raft EntryList._slots"]),
         (1024, "Pools, which grow only to their peak", ["Raft EntryPool._idle", "Raft EntryPool._series", "Raft Worker._spareBatches"]),
         (1000, "The statements of the last transaction", ["Replication Recorder._statements"]),
         (20_000, "ReaderStarts.ReadersMax", ["Broker ReaderStarts._newer", "Broker ReaderStarts._older"]),
-        (20_000, "ViewStep.RowsMax", ["Broker ClusterView.Step"]),
+        (20_000, "ViewStep.RowsMax", ["Broker ClusterView.Step", "Broker ReplicaTally._counted"]),
     ];
 
     private static readonly (long Bound, string Reason, string[] Names)[] Others =
@@ -53,7 +53,7 @@ internal static class Allowances
         [
             "rows agents", "rows sessions", "rows replica_holders", "rows raft_nodes", "Broker Forwarder._breakers", "Broker ClusterView.",
             "Broker ReplicaPlanner._seen", "Broker HandOver._missed", "Contracts ColdServers._servers", "Contracts Session.Endpoints", "Raft ",
-            "Replication ",
+            "Replication ", "Broker Seating.nodes", "Broker Seating._seeds", "Broker Seating._taken", "Broker Room._nodes",
         ]),
         (4 * ServersMax, "One for each node, in the few rosters and reports that a node keeps",
         [

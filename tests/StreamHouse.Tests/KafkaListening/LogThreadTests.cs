@@ -15,7 +15,7 @@ public sealed class LogThreadTests : IAsyncLifetime
     private RawClient _client = null!;
     private Action? _onSent;
     private int _requests;
-    private bool _hasEncodedMetadata;
+    private bool _hasEncodedCoordinators;
 
     public async ValueTask InitializeAsync()
     {
@@ -41,9 +41,9 @@ public sealed class LogThreadTests : IAsyncLifetime
         });
         _meters.SetMeasurementEventCallback<double>((instrument, _, tags, _) =>
         {
-            if (instrument.Name == "streamhouse.kafka.duration" && SyncingThread.IsCurrent && tags[0].Value is "metadata")
+            if (instrument.Name == "streamhouse.kafka.duration" && SyncingThread.IsCurrent && tags[0].Value is "find_coordinator")
             {
-                _hasEncodedMetadata = true;
+                _hasEncodedCoordinators = true;
             }
         });
         _meters.Start();
@@ -82,16 +82,16 @@ public sealed class LogThreadTests : IAsyncLifetime
     [Fact]
     public async Task The_thread_does_not_encode_a_large_response_that_waits_behind_an_acknowledgement()
     {
-        await _rig.CreateTopicAsync("t", 3000);
+        await _rig.CreateTopicAsync();
         _rig.Engine.Log.BeforeWrite = _ => WaitForRequests(3);
 
         await _client.SendAsync(RawClient.Produce("t", EngineRig.Batch(["a"]), 1));
-        await _client.SendAsync(new MetadataRequest { Topics = null }, 9, 2);
+        await _client.SendAsync(new FindCoordinatorRequest { CoordinatorKeys = [.. Enumerable.Range(0, 4000).Select(i => $"group{i}")] }, 4, 2);
         await _client.SendAsync(Versions);
 
         await _client.ReceiveAsync<ProduceResponse>(9);
         (await _client.ReceiveFrameAsync())!.Length.ShouldBeGreaterThan(64 << 10);
-        _hasEncodedMetadata.ShouldBeFalse();
+        _hasEncodedCoordinators.ShouldBeFalse();
     }
 
     [Fact]
