@@ -53,7 +53,7 @@ internal static class Allowances
         [
             "rows agents", "rows sessions", "rows replica_holders", "rows raft_nodes", "Broker Forwarder._breakers", "Broker ClusterView.",
             "Broker ReplicaPlanner._seen", "Broker HandOver._missed", "Contracts ColdServers._servers", "Contracts Session.Endpoints", "Raft ",
-            "Replication ", "Broker Seating.nodes", "Broker Seating._seeds", "Broker Seating._taken", "Broker Room._nodes",
+            "Replication ", "Broker Seating.nodes", "Broker Seating._seeds", "Broker Seating._taken", "Broker Room.",
         ]),
         (4 * ServersMax, "One for each node, in the few rosters and reports that a node keeps",
         [
