@@ -62,7 +62,7 @@ internal static class Allowances
         (32, "One for each shard of the coordinators",
         [
             "rows partition_leases", "Broker LedPartitions._writers", "Broker LedPartitions._unreplicated", "Broker LedPartitions._refused",
-            "Broker GroupShards._led", "Broker LeaseKeeper._assigned",
+            "Broker GroupShards._led", "Broker Assignment.Leased", "Broker Seating._seats",
         ]),
         (4 * 32, "The loops of each shard begin together after a leap. Each call has a time limit", ["calls to the leader"]),
         (64, "The leases of the last hand-over that a server has missed", ["Broker HandOver.Miss.Leases"]),
