@@ -20,12 +20,17 @@ internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock, s
     private TaskCompletionSource<ClusterChanges>? _next;
     private TaskCompletionSource<ClusterChanges>? _soon;
     private long _readAt;
+    private long _ownChanges;
+    private long _ownChangesRead;
 
     /// <summary>Raised when there is a new view. Handlers must be short.</summary>
     public event Action? Changed;
 
     /// <summary>The last view.</summary>
     public ClusterView View => _view;
+
+    /// <summary>The last view, or null if it may lack a change of <see cref="ReadOwnChangeAsync"/>. Applying it would undo that change.</summary>
+    public ClusterView? ViewWithOwnChanges => Interlocked.Read(ref _ownChangesRead) == Interlocked.Read(ref _ownChanges) ? _view : null;
 
     /// <summary>Whether a server runs a version before 0.7.</summary>
     public bool HasOlderServers => View.Nodes.Any(IsOlder);
@@ -49,6 +54,13 @@ internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock, s
         {
             return false;
         }
+    }
+
+    /// <summary>Reads a change that this process has stored and already serves. If that fails, a later read brings it.</summary>
+    public Task ReadOwnChangeAsync()
+    {
+        Interlocked.Increment(ref _ownChanges);
+        return TryReadAsync();
     }
 
     /// <summary>Reads the changes since the last view, including all that were made before this call.</summary>
@@ -171,7 +183,9 @@ internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock, s
             try
             {
                 long sent = clock.GetTimestamp();
+                long ownChanges = Interlocked.Read(ref _ownChanges);
                 ClusterChanges changes = Apply(await store.ReadChangesAsync(_view.Version, CancellationToken.None));
+                Interlocked.Exchange(ref _ownChangesRead, ownChanges);
                 Interlocked.Exchange(ref _readAt, sent);
                 read.SetResult(changes);
             }

@@ -61,7 +61,7 @@ internal sealed class LeaseKeeper(
     /// <summary>Applies the newest view of the cluster. One caller at a time.</summary>
     public void Follow()
     {
-        if (cluster.View is var view && view != _applied)
+        if (cluster.ViewWithOwnChanges is { } view && view != _applied)
         {
             Follow(view);
             CloseLost(view);

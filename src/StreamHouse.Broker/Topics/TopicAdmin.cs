@@ -308,7 +308,7 @@ internal sealed partial class TopicAdmin(
         {
             await CatchUpIfUnsureAsync(CancellationToken.None);
             T result = await change();
-            await ReadClusterAsync();
+            await (cluster?.ReadOwnChangeAsync() ?? Task.CompletedTask);
             return result;
         }
         catch (IOException) when (cluster is null)
@@ -323,19 +323,6 @@ internal sealed partial class TopicAdmin(
         finally
         {
             gate.Leave();
-        }
-    }
-
-    // The process applies its newest view of the cluster after this change. A view from before the change would undo it here for a moment.
-    private async Task ReadClusterAsync()
-    {
-        try
-        {
-            await (cluster?.ReadAsync() ?? Task.CompletedTask);
-        }
-        catch (Exception e) when (e is IOException or BrokerException)
-        {
-            // The change has succeeded. The next view includes it.
         }
     }
 

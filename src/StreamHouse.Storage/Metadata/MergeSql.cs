@@ -28,18 +28,21 @@ internal static class MergeSql
     /// <exception cref="MergeOutdatedException">The transaction must be rolled back.</exception>
     public static bool Commit(SqlSession session, MergeCommit merge)
     {
-        // Counting the removed rows is enough to notice a change: pruning leaves fewer rows, and another merge leaves rows of a higher level.
+        // Counting the removed rows is enough to notice a change: pruning leaves fewer rows, and a move or another merge leaves other objects.
         MergedSlice[] slices = [.. merge.Slices.OrderBy(s => s.Slice.Partition, TopicPartition.KeyOrder)];
         int[] removed = session.ExecuteMany(
-            $"DELETE FROM segments WHERE {OnePartition} AND base_offset >= @base AND base_offset < @end AND end_offset <= @end AND level = @level",
-            slices, ["@topic", "@partition", "@base", "@end", "@level"],
+            $"""
+            DELETE FROM segments WHERE {OnePartition} AND base_offset >= @base AND base_offset < @end AND end_offset <= @end
+               AND object_id IN (SELECT i FROM {session.Dialect.RowsOf("@objects", ("i", session.Dialect.UuidType))} AS merged)
+            """,
+            slices, ["@topic", "@partition", "@base", "@end", "@objects"],
             (merged, values) =>
             {
                 values[0] = merged.Slice.Partition.Topic.Value;
                 values[1] = merged.Slice.Partition.Partition;
                 values[2] = merged.Slice.BaseOffset;
                 values[3] = merged.Slice.EndOffset;
-                values[4] = (int)merge.Level - 1;
+                values[4] = SqlJson.Write(merged.Replaced.Select(row => row.ObjectId.ToString("D")));
             });
         if (!removed.SequenceEqual(slices.Select(s => s.Replaced.Count)) || !ObjectSql.TryClaim(session, merge.ObjectId, merge.Key, merge.Bytes))
         {

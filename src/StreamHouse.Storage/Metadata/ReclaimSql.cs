@@ -76,11 +76,9 @@ internal static class ReclaimSql
     /// <exception cref="MergeOutdatedException">The transaction must be rolled back.</exception>
     public static bool Commit(SqlSession session, MoveCommit move)
     {
-        // The level rises, because a merge that has read the old row notices a change only by that.
         int[] moved = session.ExecuteMany(
-            $"""
+            """
             UPDATE segments SET object_id = @object, position = @position, length = @length, records = @records, producers = NULL,
-                   level = CASE WHEN level < {(int)MergeLevel.Last} THEN level + 1 ELSE level END,
                    committed_at = coalesce(committed_at, (SELECT changed_at FROM objects WHERE id = @from)),
                    codecs = CASE WHEN length = @length THEN codecs END, uncompressed_length = CASE WHEN length = @length THEN uncompressed_length END
              WHERE topic_id = @topic AND partition = @partition AND base_offset = @base AND object_id = @from
