@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json.Nodes;
 using Npgsql;
 using StreamHouse.IntegrationTests.Objects;
 using StreamHouse.ReleaseGuard;
@@ -35,6 +36,28 @@ public sealed class ReleaseDataTests(S3Gateway gateway)
         string url = $"postgres://{database.Username}@{database.Host}:{database.Port}/{database.Database}";
 
         await CheckAsync(release, new FleetStorage(url, s3.Endpoint, s3.Bucket));
+    }
+
+    [Fact]
+    public async Task An_object_of_the_release_is_reclaimed_when_one_of_its_topics_is_deleted()
+    {
+        Baseline baseline = Versions.BaselineOf("0.6.0-ae64d227");
+        FolderStorage storage = new();
+        using TemporaryFolder folder = new();
+        await storage.LoadAsync(baseline, folder.Path);
+        string[] settings = [.. DataReader.Settings, DataReader.Region, "Merging:Interval=100ms", "Lifecycle:EraseWithin=1s"];
+        await using RunningServer server = await storage.StartAsync(Versions.Today, baseline.Features, folder.Path, settings);
+        string shared = (await KeysAsync("jobs")).Intersect(await KeysAsync("split")).ShouldHaveSingleItem();
+        string records = await server.CallAsync("GET", "/v1/topics/split/partitions/0/records?from=earliest");
+
+        await server.CallAsync("DELETE", "/v1/topics/jobs");
+
+        string[] keys = await Eventually.ValueAsync(() => KeysAsync("split"), keys => !keys.Contains(shared));
+        keys.ShouldContain(key => key.Contains("/moved/"));
+        (await server.CallAsync("GET", "/v1/topics/split/partitions/0/records?from=earliest")).ShouldBe(records);
+
+        async Task<string[]> KeysAsync(string topic) =>
+            [.. JsonNode.Parse(await server.CallAsync("GET", $"/v1/topics/{topic}/objects"))!["objects"]!.AsArray().Select(o => (string)o!["key"]!)];
     }
 
     private static TheoryData<string> ReleasesWith(Features feature) =>

@@ -15,6 +15,7 @@ using StreamHouse.Kafka.Messages;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Routing;
+using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
 using StreamHouse.Tests.Http;
 using StreamHouse.Tests.Kafka.Handlers;
@@ -113,6 +114,40 @@ public sealed class NewTopicTests : IAsyncLifetime
             new MetadataRequest { Topics = [new MetadataRequest.Topic { Name = "t" }], AllowAutoTopicCreation = true }, 12);
 
         response.Topics.Select(t => (t.ErrorCode, t.TopicId)).ShouldBe([(KafkaErrorCode.None, topic.Id.Value)]);
+    }
+
+    [Fact]
+    public async Task A_view_from_before_a_creation_does_not_undo_it_while_the_metadata_fails()
+    {
+        TopicDescription gone = await CreateAsync("gone");
+        await _second.Broker.ReadTopicsAsync();
+        await _first.TopicAdmin.DeleteAsync(gone.Id, Ct);
+        (FaultyMetadata metadata, string call, Task reading) = (_second.Metadata, "", Task.CompletedTask);
+        metadata.OnCall = name => call = name;
+        metadata.BeforeCall = () => call == nameof(ITopicStore.CreateTopicAsync) ? ReadOnceMoreAsync() : Task.CompletedTask;
+
+        await _second.Broker.TopicAdmin.CreateAsync("new", 1, null, TopicConfig.Default, Ct);
+        await reading;
+
+        _second.Broker.Topics.Find("new").ShouldNotBeNull();
+        metadata.AfterChanges = null;
+        await _second.Broker.ReadTopicsAsync();
+        _second.Broker.Topics.List().Select(topic => topic.Name).ShouldBe(["new"]);
+
+        // The view of this read waits for its turn behind the creation.
+        async Task ReadOnceMoreAsync()
+        {
+            TaskCompletionSource hasRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            metadata.BeforeCall = null;
+            metadata.AfterChanges = () =>
+            {
+                metadata.AfterChanges = static () => throw new MetadataUnavailableException("no leader, says the test");
+                hasRead.SetResult();
+                return Task.CompletedTask;
+            };
+            reading = _second.Broker.ReadTopicsAsync();
+            await hasRead.Task;
+        }
     }
 
     [Fact]

@@ -110,6 +110,30 @@ public sealed class ReclaimerTests
     }
 
     [Fact]
+    public async Task Slices_that_have_moved_are_still_merged()
+    {
+        await using EngineRig rig = await EngineRig.StartAsync(ByHand);
+        TopicDescription quiet = await rig.CreateTopicAsync("quiet");
+        for (int i = 0; i < 4; i++)
+        {
+            TopicDescription large = await rig.CreateTopicAsync($"large-{i}");
+            await rig.AppendAsync(large, Large);
+            await rig.AppendAsync(quiet, "q");
+            await rig.TierAsync(quiet);
+            await DeleteAsync(rig, large);
+        }
+        await FreeAsync(rig);
+        (await rig.RowsAsync(quiet)).ShouldAllBe(row => SegmentKeys.IsMoved(row.Key));
+
+        IReadOnlyList<SmallSlice> small = await rig.Store.ListSmallSlicesAsync(new(quiet.Id, 0), 0, long.MaxValue, 10, Ct);
+
+        small.Select(slice => slice.Level).ShouldBe(Enumerable.Repeat(MergeLevel.Uploaded, 4));
+        MergedSlice merged = new(new(new(quiet.Id, 0), small[0].Row.Epoch, 0, 3, 0, 1, 0, 3, []), [.. small.Take(3).Select(slice => slice.Row)]);
+        (await rig.Store.CommitMergeAsync(new(Guid.NewGuid(), "merged", 1, MergeLevel.First, [merged]), Ct)).ShouldBeTrue();
+        (await rig.EndsAsync(quiet)).ShouldBe([3, 4]);
+    }
+
+    [Fact]
     public async Task A_damaged_object_stays_and_does_not_hold_up_the_others()
     {
         await using EngineRig rig = await EngineRig.StartAsync(ByHand);
