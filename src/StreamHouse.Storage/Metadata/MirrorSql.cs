@@ -226,7 +226,8 @@ internal static class MirrorSql
     public static bool TryChange(SqlSession session, StoredRegion region) => session.Execute(
         region.Version == 0
             ? """
-              INSERT INTO region_topics (topic_id, version, replica, document) VALUES (@id, @version + 1, @replica, @document)
+              INSERT INTO region_topics (topic_id, version, replica, document)
+              SELECT id, @version + 1, @replica, @document FROM topics WHERE id = @id AND (deleted_at IS NULL OR id IN (SELECT id FROM holds))
               ON CONFLICT (topic_id) DO NOTHING
               """
             : "UPDATE region_topics SET document = @document, replica = @replica, version = version + 1 WHERE topic_id = @id AND version = @version",

@@ -62,12 +62,7 @@ internal static class ObjectSql
         // Record the groups, so that a later start can drop their node-log entries. Leases without a node log have no such entries.
         foreach (Guid topic in session.Query(FinishedTopics, row => row.Guid(0)))
         {
-            session.Execute("DELETE FROM leader_epochs WHERE topic_id = @id", ("@id", topic));
-            session.Execute("DELETE FROM aborted_transactions WHERE topic_id = @id", ("@id", topic));
-            session.Execute("DELETE FROM group_offsets WHERE topic_id = @id", ("@id", topic));
-            session.Execute($"DELETE FROM {SplitSql.Table} WHERE topic_id = @id", ("@id", topic));
-            MirrorSql.Forget(session, new TopicId(topic));
-            QueueAdminSql.Forget(session, new TopicId(topic));
+            TopicRowSql.Forget(session, topic);
             session.Execute(
                 $"""
                 INSERT INTO deleted_groups (group_id, node_log, deleted_at)
@@ -76,14 +71,7 @@ internal static class ObjectSql
                 ("@id", topic));
             session.Execute("DELETE FROM partition_leases WHERE topic_id = @id", ("@id", topic));
         }
-
-        // Commits of offsets that began before the topic was deleted may have stored offsets after the deletion removed them.
-        session.Execute(
-            $"""
-            DELETE FROM group_offsets WHERE topic_id IN (
-                SELECT t.id FROM topics t WHERE t.deleted_at > {session.Dialect.Now} - 3600000
-                   AND NOT EXISTS (SELECT 1 FROM partition_leases l WHERE l.topic_id = t.id))
-            """);
+        TopicRowSql.ForgetLate(session);
         return removed.Length;
     }
 

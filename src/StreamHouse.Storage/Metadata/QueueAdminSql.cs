@@ -120,13 +120,6 @@ internal static class QueueAdminSql
         session.Execute($"DELETE FROM queue_pages WHERE {OneQueue}", ("@group", group), ("@topic", topic.Value));
     }
 
-    /// <summary>Removes the queues of a deleted topic.</summary>
-    public static void Forget(SqlSession session, TopicId topic)
-    {
-        session.Execute("DELETE FROM queue_partitions WHERE topic_id = @topic", ("@topic", topic.Value));
-        session.Execute("DELETE FROM queue_pages WHERE topic_id = @topic", ("@topic", topic.Value));
-    }
-
     /// <summary>Refuses a server that would let scheduled records expire.</summary>
     public static void RefuseOlder(SqlSession session, Session process)
     {

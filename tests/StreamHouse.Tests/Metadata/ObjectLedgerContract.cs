@@ -189,6 +189,30 @@ public abstract class ObjectLedgerContract : MetadataStoreContract
     }
 
     [Fact]
+    public async Task Pruned_topic_gets_no_row_of_a_region()
+    {
+        TopicId topic = (await CreateTopicAsync()).Id;
+        await Store.DeleteTopicAsync(topic, Ct);
+        await Store.PruneAsync(100, Ct);
+
+        (await Store.TryChangeRegionAsync(StoredRegion.First(topic, default), Ct)).ShouldBeFalse();
+    }
+
+    [Fact]
+    public async Task Row_that_is_committed_after_its_topic_was_pruned_goes_with_the_next_pruning()
+    {
+        (TopicId deleted, TopicId live) = ((await CreateTopicAsync()).Id, (await CreateTopicAsync("live")).Id);
+        await Store.DeleteTopicAsync(deleted, Ct);
+        await Store.PruneAsync(100, Ct);
+        const string Insert = "INSERT INTO tombstone_fences (topic_id, partition, \"offset\", candidate, candidate_at) VALUES (@id, 0, 0, 0, 0)";
+        await Sql.WriteAsync(s => s.Execute(Insert, ("@id", deleted.Value)) + s.Execute(Insert, ("@id", live.Value)), Ct);
+
+        await Store.PruneAsync(100, Ct);
+
+        (await Store.ReadLinkProgressAsync(null, Ct)).Fences.ShouldHaveSingleItem().Lease.Partition.Topic.ShouldBe(live);
+    }
+
+    [Fact]
     public async Task Pruned_leases_leave_the_groups_a_node_log_may_hold()
     {
         TopicDescription local = await CreateTopicAsync("local", durability: Durability.Local);
