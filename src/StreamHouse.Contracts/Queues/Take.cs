@@ -13,6 +13,9 @@ public sealed record TakeTerms(long Holder, int RecordsMax, int BytesMax)
 
     /// <summary>The duration of the locks, up to <see cref="QueueRules.LockMax"/>. Null for the group's.</summary>
     public TimeSpan? Lock { get; init; }
+
+    /// <summary>Whether the holder keeps records in a buffer. If it crashes, they may never have run.</summary>
+    public bool? FetchesAhead { get; init; }
 }
 
 /// <summary>A request for records of a group's queues. Each partition is named once.</summary>

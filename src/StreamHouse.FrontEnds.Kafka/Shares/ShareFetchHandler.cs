@@ -97,6 +97,7 @@ internal sealed class ShareFetchHandler(IBroker broker, ShareSessions sessions, 
         TakeTerms terms = new(session.Holder, request.MaxRecords, call.Caller.FitFetch(Math.Clamp(request.MaxBytes, 1, options.FetchBytesMax)))
         {
             IsStrict = request.ShareAcquireMode == ShareFetchParts.StrictMode,
+            FetchesAhead = true,
         };
         var wait = TimeSpan.FromMilliseconds(request.MinBytes > 0 ? Math.Clamp(request.MaxWaitMs, 0, options.FetchWaitMax.TotalMilliseconds) : 0);
         return new TakeRequest(session.Group, wanted, terms, wait) { Settlements = acks.Settlements, FindsLeaders = true, Budget = memory };

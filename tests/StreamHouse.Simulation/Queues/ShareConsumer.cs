@@ -68,7 +68,7 @@ internal sealed class ShareConsumer(QueueRun queue, string id, int recordsMax)
     // A server refuses the partitions that it does not lead.
     private async Task FetchAsync()
     {
-        TakeTerms terms = new(_holder, recordsMax, 1 << 20) { Lock = Lock };
+        TakeTerms terms = new(_holder, recordsMax, 1 << 20) { Lock = Lock, FetchesAhead = true };
         TakeRequest request = new(QueueRun.Group, _assigned, terms, TimeSpan.Zero) { FindsLeaders = true };
         foreach (SimNode server in queue.World.Servers.Where(_ => _assigned.Count > 0).OrderBy(_ => queue.Run.Random.Next(100)))
         {

@@ -116,6 +116,25 @@ public sealed class ShareSessionTests
         (await client.FetchAsync(fetch)).Responses[0].Partitions[0].AcquiredRecords.ShouldBeEmpty();
     }
 
+    [Fact]
+    public async Task A_broken_connection_returns_a_last_delivery()
+    {
+        await using ListenerRig rig = await ListenerRig.StartAsync();
+        (RawClient client, ShareFetchRequest fetch) = await TakeAsync(rig, "none");
+        ShareFetchRequest close = RawClient.ShareFetchOf(fetch.Topics[0].TopicId);
+        close.ShareSessionEpoch = ShareSession.CloseEpoch;
+        for (int delivery = 2; delivery <= 5; delivery++)
+        {
+            await client.FetchAsync(close);
+            (await client.FetchAsync(fetch)).Responses[0].Partitions[0].AcquiredRecords.ShouldHaveSingleItem();
+        }
+
+        client.Reset();
+
+        await Eventually.TrueAsync(async () => await CountHeldAsync(rig) == 0);
+        (await rig.Engine.Broker.Queues.ListAsync("g", null, Ct))[0].Counts.ShouldBe(new() { Ready = 1 });
+    }
+
     private static async Task<long> CountHeldAsync(ListenerRig rig) => (await rig.Engine.Broker.Queues.ListAsync("g", null, Ct))[0].Counts.Held;
 
     private static async Task<(RawClient Holder, ShareFetchRequest Fetch)> TakeAsync(ListenerRig rig, string order)

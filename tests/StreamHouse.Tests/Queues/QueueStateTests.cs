@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Queues.Leading;
 using StreamHouse.Broker.Queues.State;
@@ -80,6 +81,9 @@ public sealed class QueueStateTests
 
         long LockEndAt(long wall) => new QueueState(Empty, [page], Rules, new(wall, 0)).Pages.Next.Monotonic;
     }
+
+    [Fact]
+    public void Range_has_the_size_that_the_budget_counts() => Unsafe.SizeOf<QueueRange>().ShouldBe(48);
 
     [Fact]
     public void Hash_of_a_key_never_changes()

@@ -42,6 +42,8 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
 
     private TimeSpan LockTime => room.Terms.Lock ?? _rules.Lock;
 
+    private bool FetchesAhead => room.Terms.FetchesAhead == true;
+
     private bool GoesOn => !_isDone && !room.IsComplete && _passed < PassedMax && !queue.IsClosed;
 
     /// <summary>Returns the records or an error, or null if there are neither. The caller must wait for the partition's commit.</summary>
@@ -307,6 +309,11 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
                 continue;
             }
 
+            if (range.Crashes > 0 && FetchesAhead && !room.HasRecords && _state.TryPutOff(range, queue.Writer.Name))
+            {
+                continue;
+            }
+
             // A last delivery is alone in its response. Otherwise a record that kills its worker would take others along.
             if (deliveriesLeft == 1)
             {
@@ -318,7 +325,7 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
                 (allowed, room.IsComplete) = (1, true);
             }
             range = range.Within(range.First, range.First + (allowed - taken));
-            _held.Add(_state.Hold(range, room.Terms.Holder, (int)LockTime.TotalMilliseconds, room.EndsWithLeader));
+            _held.Add(_state.Hold(range, room.Terms.Holder, (int)LockTime.TotalMilliseconds, room.EndsWithLeader, FetchesAhead));
             (taken, _sweptTo) = (taken + range.Count, range.End);
             room.HasRecords = true;
         }

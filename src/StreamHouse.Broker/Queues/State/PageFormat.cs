@@ -118,6 +118,7 @@ internal static class PageFormat
             {
                 IsRedriven = (flags & Redriven) != 0,
                 EndsWithLeader = (flags & EndsWithLeader) != 0,
+                IsFetchedAhead = (flags & EndsWithLeader) != 0,
                 HasLetter = (flags & HasLetter) != 0,
             };
             if (range.State != RangeState.Held)

@@ -54,10 +54,24 @@ internal readonly record struct QueueRange(long First, int Count, RangeState Sta
     /// <summary>The key of a record that has no order.</summary>
     public const ulong NoKey = 1;
 
+    // They share a byte, so that a range has 48.
+    private readonly Marks _marks;
+
+    [Flags]
+    private enum Marks : byte
+    {
+        None = 0,
+        EndsWithLeader = 1,
+        IsFetchedAhead = 2,
+    }
+
     public byte Deliveries { get; init; }
 
     /// <summary>How often a close has returned its last delivery. This is not stored.</summary>
     public byte Sparings { get; init; }
+
+    /// <summary>How often <see cref="QueueState.Abandon"/> has returned its last delivery. This is not stored.</summary>
+    public byte Crashes { get; init; }
 
     /// <summary>A ready range has its due time in ms on the wall clock, or 0. A held one has its lock's monotonic end.</summary>
     public long Time { get; init; }
@@ -71,7 +85,10 @@ internal readonly record struct QueueRange(long First, int Count, RangeState Sta
     public int LockMs { get; init; }
 
     /// <summary>Whether its holder cannot acknowledge it at another leader.</summary>
-    public bool EndsWithLeader { get; init; }
+    public bool EndsWithLeader { get => Has(Marks.EndsWithLeader); init => _marks = With(Marks.EndsWithLeader, value); }
+
+    /// <summary>Whether it may wait in its holder's buffer. This is stored only as a part of <see cref="EndsWithLeader"/>.</summary>
+    public bool IsFetchedAhead { get => Has(Marks.IsFetchedAhead); init => _marks = With(Marks.IsFetchedAhead, value); }
 
     /// <summary>Whether it was dead before. It does not expire, because its letter stands in for the record.</summary>
     public bool IsRedriven { get; init; }
@@ -126,13 +143,18 @@ internal readonly record struct QueueRange(long First, int Count, RangeState Sta
         ? new(First, Count, state) { Key = NoKey, Cause = Cause == RejectCause.Expired ? Cause : default, HasLetter = HasLetter }
         : new(First, Count, state)
         {
-            Deliveries = Deliveries, Sparings = Sparings, Key = Key, IsBlocked = IsBlocked, IsRedriven = IsRedriven, HasLetter = HasLetter,
+            Deliveries = Deliveries, Sparings = Sparings, Crashes = Crashes,
+            Key = Key, IsBlocked = IsBlocked, IsRedriven = IsRedriven, HasLetter = HasLetter,
         };
 
     // Scheduled neighbours differ in their times, which is quick to see.
     public bool IsContinuedBy(in QueueRange next) => Time == next.Time && End == next.First && IsLike(next);
 
     private bool IsLike(in QueueRange other) => !HasKey && this == other with { First = First, Count = Count };
+
+    private bool Has(Marks mark) => (_marks & mark) != Marks.None;
+
+    private Marks With(Marks mark, bool isSet) => isSet ? _marks | mark : _marks & ~mark;
 }
 
 /// <summary>A moment on both clocks, in ms. Due times use the wall clock, and locks the monotonic one.</summary>

@@ -14,6 +14,9 @@ internal sealed class QueueState
     /// <summary>A trim of offsets that no take has reached gives letters to at most this many. Otherwise it would stop the queue for hours.</summary>
     public const int TrimmedLettersMax = 100_000;
 
+    /// <summary>How often <see cref="Abandon"/> may return a last delivery. A record that crashes its workers must die in the end.</summary>
+    public const int CrashesMax = 5;
+
     private readonly FailureLatch _latch;
     private KeyLines? _keys;
 
@@ -79,7 +82,7 @@ internal sealed class QueueState
         while (Pages.FindExpired(now.Monotonic) is { } range)
         {
             Tally.Add(QueueEvent.Abandoned, range.Count);
-            Release(range, Rules.BackoffAfter(range.Deliveries) - (now.Monotonic - range.Time));
+            Abandon(range, Rules.BackoffAfter(range.Deliveries) - (now.Monotonic - range.Time));
         }
         JoinDue();
     }
@@ -182,11 +185,11 @@ internal sealed class QueueState
     }
 
     /// <summary>Gives a takeable range to a worker, and counts the delivery.</summary>
-    public TakenRange Hold(in QueueRange range, long holder, int lockMs, bool endsWithLeader = false)
+    public TakenRange Hold(in QueueRange range, long holder, int lockMs, bool endsWithLeader = false, bool fetchesAhead = false)
     {
         Invariant.Check(range.Deliveries < Rules.DeliveryLimit, "No count passes the limit.", _latch);
         QueueRange held = range.As(RangeState.Held) with { Deliveries = (byte)(range.Deliveries + 1), Holder = holder, LockMs = lockMs };
-        Change(range, held with { Time = Now.Monotonic + lockMs, EndsWithLeader = endsWithLeader });
+        Change(range, held with { Time = Now.Monotonic + lockMs, EndsWithLeader = endsWithLeader, IsFetchedAhead = fetchesAhead });
         Tally.Add(QueueEvent.Delivered, range.Count);
         HasDelivered = true;
         return new TakenRange(held.First, held.End - 1, held.Deliveries);
@@ -206,6 +209,22 @@ internal sealed class QueueState
         else
         {
             Change(range, range.As(RangeState.Ready) with { Time = waitMs > 0 ? Now.Wall + waitMs : 0 });
+        }
+    }
+
+    /// <summary>
+    /// Like <see cref="Release"/> for a holder that has given no verdict. One that fetches ahead may have died of a record that only another
+    /// leader knows, so it gives back a last delivery.
+    /// </summary>
+    public void Abandon(in QueueRange range, long waitMs)
+    {
+        if (range.IsFetchedAhead && range.Deliveries >= Rules.DeliveryLimit && range.Crashes < CrashesMax)
+        {
+            Return(range with { Crashes = (byte)(range.Crashes + 1) }, Rules.DeliveryLimit - 1);
+        }
+        else
+        {
+            Release(range, waitMs);
         }
     }
 

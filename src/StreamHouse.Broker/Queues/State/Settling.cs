@@ -41,7 +41,7 @@ internal static class Settling
         : range.Holder == settlement.Holder;
 
     // Clients fetch ahead, so after an orderly close a record has not failed. No backoff begins, and a last delivery is not used up.
-    // After a crash, a last delivery is used up only if it was the session's oldest record.
+    // After a crash, only the session's oldest record in this partition is under suspicion.
     private static void EndSession(QueueState state, Settlement settlement)
     {
         bool isOrderly = settlement.Kind == SettlementKind.Closed;
@@ -64,9 +64,16 @@ internal static class Settling
         {
             if (IsHolder(settlement, range))
             {
-                // A spared record comes first next time, so that it dies if it has caused the crash.
                 state.Tally.Add(QueueEvent.Released, range.Count);
-                state.Release(range, isOrderly || range.Sparings > 0 ? 0 : state.Rules.BackoffAfter(range.Deliveries));
+                if (isOrderly)
+                {
+                    state.Release(range, 0);
+                }
+                else
+                {
+                    // A spared record comes first next time, so that it is the suspect if it has caused the crash.
+                    state.Abandon(range, range.Sparings > 0 ? 0 : state.Rules.BackoffAfter(range.Deliveries));
+                }
             }
         }
     }
