@@ -9,7 +9,8 @@ internal static class QueueLosses
 {
     /// <summary>Why a redrive leaves records dead.</summary>
     public const string UnreachedCause =
-        "A record is out of reach if its topic has lost it and no letter has its copy, or if it is older than the dead ranges that a queue tracks.";
+        "A record is out of reach if its topic has lost it and no letter has its copy, or if it is older than the dead ranges that a queue tracks. "
+        + "To run those older ones, create a queue on their letters.";
 
     private const string LettersName = "errors.deadletterqueue.topic.name";
     private const string CopiesName = "errors.deadletterqueue.copy.record.enable";

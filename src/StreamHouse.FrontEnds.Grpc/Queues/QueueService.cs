@@ -74,12 +74,13 @@ internal sealed class QueueService(IBroker broker, ConsumeOptions options, Respo
         return new SettleResponse { Results = { QueueMessages.Of(results) } };
     }
 
-    public override async Task<RedriveQueueResponse> RedriveQueue(RedriveQueueRequest request, ServerCallContext context) => new()
+    public override async Task<RedriveQueueResponse> RedriveQueue(RedriveQueueRequest request, ServerCallContext context)
     {
-        Records = await For(context).RedriveAsync(
+        RedriveOutcome outcome = await For(context).RedriveAsync(
             request.Group, await broker.RequireAsync(request.Topic), request.HasPartition ? request.Partition : null,
-            request.HasFirstOffset ? request.FirstOffset : null, request.HasLastOffset ? request.LastOffset : null, context.CancellationToken),
-    };
+            request.HasFirstOffset ? request.FirstOffset : null, request.HasLastOffset ? request.LastOffset : null, context.CancellationToken);
+        return new RedriveQueueResponse { Records = outcome.Redriven, StillDead = outcome.StillDead, Warning = outcome.Warning ?? "" };
+    }
 
     public override async Task<DiscardDeadRecordsResponse> DiscardDeadRecords(DiscardDeadRecordsRequest request, ServerCallContext context) => new()
     {

@@ -76,8 +76,8 @@ internal sealed record QueueRedrive
     public long? LastOffset { get; init; }
 }
 
-/// <summary>How many dead records are ready again.</summary>
-internal sealed record RedrivenRecords(long Redriven);
+/// <summary>How many dead records are ready again, and how many stay dead in the chosen partitions. The warning says why they do.</summary>
+internal sealed record RedrivenRecords(long Redriven, long StillDead, string? Warning);
 
 /// <summary>How many dead and expired records the queue has forgotten.</summary>
 internal sealed record DiscardedRecords(long Discarded);

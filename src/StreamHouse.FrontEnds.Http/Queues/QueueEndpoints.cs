@@ -81,9 +81,9 @@ internal static class QueueEndpoints
     private static async Task<IResult> RedriveAsync(string topic, string group, HttpContext context, IBroker broker)
     {
         QueueRedrive body = await JsonBody.ReadOptionalAsync(context, ApiJson.Context.QueueRedrive);
-        long records = await new CheckedQueues(broker, context.Caller())
+        RedriveOutcome outcome = await new CheckedQueues(broker, context.Caller())
             .RedriveAsync(group, broker.RequireTopic(topic), body.Partition, body.FirstOffset, body.LastOffset, context.RequestAborted);
-        return Results.Json(new RedrivenRecords(records), ApiJson.Context.RedrivenRecords);
+        return Results.Json(new RedrivenRecords(outcome.Redriven, outcome.StillDead, outcome.Warning), ApiJson.Context.RedrivenRecords);
     }
 
     private static async Task<IResult> DiscardAsync(string topic, string group, HttpContext context, IBroker broker)

@@ -2,6 +2,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Queues;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Services.Queues;
 using StreamHouse.Services.Security.Audit;
 using StreamHouse.Services.Security.Rights;
 
@@ -67,13 +68,21 @@ internal sealed class CheckedQueues(IBroker broker, Caller caller)
         await ResetAsync(group, topic, new Dictionary<int, long> { [chosen.Partition] = offset }, mayCreate: false, ct);
     }
 
-    /// <summary>Makes dead and expired records ready again, and returns their number. Null matches all partitions or offsets.</summary>
-    public Task<long> RedriveAsync(string group, TopicDescription topic, int? partition, long? first, long? last, CancellationToken ct) =>
-        ChangeDeadAsync(AuditAction.RedriveQueue, group, topic, new(partition, first, last), broker.Queues.RedriveAsync, ct);
+    /// <summary>Makes dead and expired records ready again. Null matches all partitions or offsets.</summary>
+    public async Task<RedriveOutcome> RedriveAsync(
+        string group, TopicDescription topic, int? partition, long? first, long? last, CancellationToken ct)
+    {
+        (long records, long before) =
+            await ChangeDeadAsync(AuditAction.RedriveQueue, group, topic, new(partition, first, last), broker.Queues.RedriveAsync, ct);
+
+        // Others may redrive or reject records meanwhile, so both counts must agree.
+        long left = before > records ? Math.Min(before - records, CountDead(await ChooseAsync(group, topic, partition, namesOffsets: false, ct))) : 0;
+        return new RedriveOutcome(records, left, NamesOffsets: (first ?? last) is not null);
+    }
 
     /// <summary>Forgets dead and expired records, and returns their number. Null matches all partitions or offsets.</summary>
-    public Task<long> DiscardAsync(string group, TopicDescription topic, int? partition, long? first, long? last, CancellationToken ct) =>
-        ChangeDeadAsync(AuditAction.DiscardDeadRecords, group, topic, new(partition, first, last), broker.Queues.DiscardAsync, ct);
+    public async Task<long> DiscardAsync(string group, TopicDescription topic, int? partition, long? first, long? last, CancellationToken ct) =>
+        (await ChangeDeadAsync(AuditAction.DiscardDeadRecords, group, topic, new(partition, first, last), broker.Queues.DiscardAsync, ct)).Changed;
 
     /// <summary>Deletes a queue. A group's last queue takes the group and its queue settings along.</summary>
     public async Task RemoveAsync(string group, TopicDescription topic, CancellationToken ct)
@@ -83,7 +92,9 @@ internal sealed class CheckedQueues(IBroker broker, Caller caller)
             caller.Describe(AuditAction.DeleteQueue, group, topic.Name), () => broker.Queues.RemoveAsync(group, topic.Id, CancellationToken.None));
     }
 
-    private async Task<long> ChangeDeadAsync(
+    private static long CountDead(IReadOnlyList<QueuePartitionStatus> partitions) => partitions.Sum(p => p.Counts.Dead + p.Counts.Expired);
+
+    private async Task<(long Changed, long DeadBefore)> ChangeDeadAsync(
         AuditAction action, string group, TopicDescription topic, DeadChoice choice, DeadChange change, CancellationToken ct)
     {
         (int? partition, long? first, long? last) = choice;
@@ -93,7 +104,7 @@ internal sealed class CheckedQueues(IBroker broker, Caller caller)
             throw new BrokerException(BrokerErrorCode.InvalidRequest, "The first offset must be 0 or more, and must not be above the last.");
         }
         string details = $"{topic.Name}{(partition is null ? "" : $"/{partition}")}{((first ?? last) is null ? "" : $": {first}..{last}")}";
-        return await caller.AuditAsync(caller.Describe(action, group, details), async () =>
+        long changed = await caller.AuditAsync(caller.Describe(action, group, details), async () =>
         {
             long records = 0;
             foreach (QueuePartitionStatus part in chosen.Where(p => p.Counts.Dead + p.Counts.Rejected + p.Counts.Expired > 0))
@@ -102,6 +113,7 @@ internal sealed class CheckedQueues(IBroker broker, Caller caller)
             }
             return records;
         });
+        return (changed, CountDead(chosen));
     }
 
     private async Task<QueueStatus> RequireAsync(Right onGroup, string group, Right onTopic, TopicDescription topic, CancellationToken ct)

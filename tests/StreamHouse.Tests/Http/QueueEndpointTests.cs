@@ -29,9 +29,23 @@ public sealed class QueueEndpointTests : HandlerRig
         JsonNode queue = (await CallAsync("GET /v1/queues"))["queues"]![0]!;
         "ready held waiting rejected dead expired lag".Split(' ').Select(name => (int)queue[name]!).ShouldBe([1, 1, 1, 0, 1, 0, 3]);
         ((int)(await CallAsync("""POST q/discard {"partition":1,"lastOffset":1}"""))["discarded"]!).ShouldBe(0);
-        ((int)(await CallAsync("POST q/redrive"))["redriven"]!).ShouldBe(1);
+        (await CallAsync("POST q/redrive")).ToJsonString().ShouldBe("""{"redriven":1,"stillDead":0}""");
         ((int)(await CallAsync("""POST q/reset {"partition":1,"offset":3}"""))["ready"]!).ShouldBe(2);
         (await SettleAsync("q/ack", [receipts[3]])).ShouldBe("InvalidRecordState");
+    }
+
+    [Fact]
+    public async Task Redrive_says_what_it_has_left_and_how_to_reach_it()
+    {
+        await SendAsync(2, keys: 2, partition: 1);
+        await CallAsync("""PUT q {"settings":{"errors.deadletterqueue.topic.name":""}}""", 201);
+        (await SettleAsync("q/reject", [await ReceiveAsync("q"), await ReceiveAsync("q")])).ShouldBe("ok ok");
+        await Client.Admin.DeleteRecordsAsync("orders", new Dictionary<int, long> { [1] = 1 }, Ct);
+
+        JsonNode outcome = await CallAsync("POST q/redrive");
+
+        ((int)outcome["redriven"]!, (int)outcome["stillDead"]!).ShouldBe((1, 1));
+        outcome["warning"]!.ToString().ShouldMatch("because they are out of reach.* a queue on their letters");
     }
 
     [Fact]
