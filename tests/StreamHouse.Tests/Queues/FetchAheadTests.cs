@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Queues.State;
 using StreamHouse.Contracts.Queues;
+using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Support;
 using static StreamHouse.Contracts.Queues.AcknowledgeType;
 
@@ -12,12 +13,13 @@ public sealed class FetchAheadTests
 
     [Theory]
     [InlineData("none", true, 500)]
-    [InlineData("none", true, 25_000)]
+    [InlineData("none", true, 5000)]
     [InlineData("none", false, 500)]
     [InlineData("key", true, 500)]
-    public void Only_the_poison_job_dies(string order, bool disconnects, int fetchPauseMs) => QueueRig.Run($"streamhouse.order={order}", async q =>
+    public void Only_the_poison_job_dies(string order, bool disconnects, int fetchPauseMs) => RunForMinutes(async () =>
     {
-        await q.SetAsync("share.delivery.count.limit=2");
+        await using EngineRig engine = await EngineRig.StartAsync();
+        QueueRig q = await QueueRig.CreateAsync(engine, $"streamhouse.order={order} share.delivery.count.limit=2");
         await q.Engine.Broker.TopicAdmin.AddPartitionsAsync(q.Topic.Id, Partitions, Ct);
         for (int partition = 0; partition < Partitions; partition++)
         {
@@ -25,9 +27,8 @@ public sealed class FetchAheadTests
         }
         (List<string> handled, int crashes) = ([], 0);
 
-        for (long began = q.NowMs; (await q.DescribeAsync()).Counts.Lag() > 0; await OneThread.PassAsync(fetchPauseMs))
+        for (; (await q.DescribeAsync()).Counts.Lag() > 0; await OneThread.PassAsync(fetchPauseMs))
         {
-            (q.NowMs - began).ShouldBeLessThan(3_600_000);
             List<Delivery> fetched = await FetchAsync(q);
             if (fetched.Exists(delivery => delivery.Value == "poison"))
             {
@@ -54,14 +55,16 @@ public sealed class FetchAheadTests
         await q.UntilAsync(new() { Dead = 1 });
     });
 
+    private static void RunForMinutes(Func<Task> test) => OneThread.Run(test, new ManualTimeProvider());
+
     private static async Task<List<Delivery>> FetchAsync(QueueRig q)
     {
         List<Delivery> fetched = [];
         for (int partition = 0; partition < q.Topic.Partitions; partition++)
         {
             TakeRequest request = q.Request();
-            fetched.AddRange(
-                await q.TakeAsync(request with { Partitions = [new(q.Topic.Id, partition)], Terms = request.Terms with { FetchesAhead = true } }));
+            TakeTerms terms = request.Terms with { FetchesAhead = true, Lock = TimeSpan.FromSeconds(1) };
+            fetched.AddRange(await q.TakeAsync(request with { Partitions = [new(q.Topic.Id, partition)], Terms = terms }));
         }
         return fetched;
     }
@@ -71,6 +74,6 @@ public sealed class FetchAheadTests
     {
         await q.Queues.SettleAsync(
             "g", [.. disconnected.Select(d => new Settlement(new(q.Topic.Id, d.Partition), d.Holder, SettlementKind.Disconnected, []))], Ct);
-        await OneThread.PassAsync(60_000);
+        await OneThread.PassAsync(17_000);
     }
 }

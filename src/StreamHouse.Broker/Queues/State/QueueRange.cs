@@ -63,6 +63,7 @@ internal readonly record struct QueueRange(long First, int Count, RangeState Sta
         None = 0,
         EndsWithLeader = 1,
         IsFetchedAhead = 2,
+        HasLetter = 4,
     }
 
     public byte Deliveries { get; init; }
@@ -94,7 +95,7 @@ internal readonly record struct QueueRange(long First, int Count, RangeState Sta
     public bool IsRedriven { get; init; }
 
     /// <summary>Whether its letter is known to be stored, or it can get none. Otherwise retention first looks for that letter.</summary>
-    public bool HasLetter { get; init; }
+    public bool HasLetter { get => Has(Marks.HasLetter); init => _marks = With(Marks.HasLetter, value); }
 
     /// <summary>The hash of the record's key, or one of the constants.</summary>
     public ulong Key { get; init; }
