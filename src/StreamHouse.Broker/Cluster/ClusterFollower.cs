@@ -28,14 +28,10 @@ internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock, s
     public ClusterView View => _view;
 
     /// <summary>Whether a server runs a version before 0.7.</summary>
-    public bool HasOlderServers => View.Nodes.Any(IsOlder);
+    public bool HasOlderServers => View.Nodes.Any(ClusterNode.IsOlder);
 
     /// <summary>The agent group that the view shows.</summary>
     public AgentGroupScope Scope { get; } = new(agentGroup);
-
-    /// <summary>Whether a server runs a version before 0.7.</summary>
-    public static bool IsOlder(ClusterNode node) =>
-        Version.TryParse(node.Session.Version, out Version? version) && version is { Major: 0, Minor: < 7 };
 
     /// <summary>Like <see cref="ReadAsync"/>, but returns false and keeps the last view if the metadata fails.</summary>
     public async Task<bool> TryReadAsync()

@@ -84,6 +84,6 @@ public sealed class Detours
 
     // A server before 0.7 would answer the request itself.
     private ClusterNode? ChooseRelay(ClusterNode server, int turn) =>
-        _cluster.View.Nodes.Where(n => n.Session.Capacity > 0 && n.AgentId != _me && n.AgentId != server.AgentId && !ClusterFollower.IsOlder(n))
+        _cluster.View.Nodes.Where(n => n.Session.Capacity > 0 && n.AgentId != _me && n.AgentId != server.AgentId && !ClusterNode.IsOlder(n))
             .ToList() is [_, ..] able ? able[turn % able.Count] : null;
 }

@@ -26,6 +26,7 @@ internal sealed class LinkParts
             Cluster = parts.Cluster,
             KnowsQueues = () => parts.Follower?.View.Nodes.All(static n => n.Session.KnowsQueues) != false,
             KnowsCopiedDead = () => older.Find(parts.Cluster.View) is null,
+            KnowsMarks = () => older.Find(parts.Cluster.View) is null,
             ListQueuesAsync = new QueueRows(core.Ports.Metadata, parts.Cluster).ListAsync,
             FollowQueuesAsync = followQueues,
             IsUpgraded = () => parts.Follower?.View.Nodes.Any(

@@ -3,7 +3,7 @@ namespace StreamHouse.Broker.Metadata;
 /// <summary>Stores the settings of the whole cluster.</summary>
 public interface ISettingStore
 {
-    /// <summary>Returns all settings by name, and the <see cref="ServerStarts"/>.</summary>
+    /// <summary>Returns all settings by name, and the <see cref="ServerStarts"/> with the cluster's version.</summary>
     Task<IReadOnlyDictionary<string, string>> ReadSettingsAsync(CancellationToken ct);
 
     /// <summary>Returns what has changed since a version of the cluster. Version 0 asks for all settings.</summary>

@@ -121,7 +121,7 @@ public sealed record StoredMirror(TopicId Topic, string Link, string Source, str
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool KeepsUnread { get; init; }
 
-    /// <summary>The last start in the <see cref="ServerStarts"/> of the source. A compacted mirror stores it before any record of that start.</summary>
+    /// <summary>The last start in the <see cref="ServerStarts"/> of the source. A compacted mirror stores a mark, before any record of a new epoch.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? SourceStart { get; init; }
 }

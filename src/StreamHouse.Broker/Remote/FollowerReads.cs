@@ -34,6 +34,17 @@ internal sealed class FollowerReads(FollowedPartitions followed, FetchCoordinato
         return await offsets.FindAsync(partition, query, timestampMs, patience, ct);
     });
 
+    /// <summary>Finds where an epoch ends in a partition that another process leads.</summary>
+    public async Task<EpochEnd> FindEpochEndAsync(FollowedPartition partition, EpochHistory epochs, long epoch, CancellationToken ct)
+    {
+        if (partition.HasRemoteTail)
+        {
+            return await Tails.FindEpochEndAsync(partition, epoch, ct);
+        }
+        await linearizable.ConfirmAsync(partition, ct);
+        return await epochs.FindEndAsync(partition, epoch, ct);
+    }
+
     /// <summary>See <see cref="IPartitions.FetchAsync"/>.</summary>
     public async ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken ct)
     {

@@ -88,6 +88,10 @@ internal sealed class LocalPartitions(
             return await epochs.FindEndAsync(RequireLed(partition), epoch, ct);
         });
 
+    public Task<EpochEnd> FindEpochEndAsFollowerAsync(TopicPartition partition, long epoch, CancellationToken ct) =>
+        followerReads?.FindFollowed(partition) is { } followed
+            ? StorageFaults.TranslateAsync(() => followerReads.FindEpochEndAsync(followed, epochs, epoch, ct)) : FindEpochEndAsync(partition, epoch, ct);
+
     public IReadOnlyList<PartitionStatus> Describe(TopicId topic) => [.. PartitionsOf(topic).Select(led.Describe)];
 
     public PartitionStatus Describe(TopicPartition partition) => led.Describe(Require(partition));

@@ -51,16 +51,7 @@ internal sealed class RemotePartitions(
         });
 
     public Task<EpochEnd> FindEpochEndAsync(TopicPartition partition, long epoch, CancellationToken ct) =>
-        StorageFaults.TranslateAsync(async () =>
-        {
-            FollowedPartition found = Follow(partition);
-        if (found.HasRemoteTail)
-        {
-            return await reads.Tails.FindEpochEndAsync(found, epoch, ct);
-        }
-            await linearizable.ConfirmAsync(found, ct);
-            return await epochs.FindEndAsync(found, epoch, ct);
-        });
+        StorageFaults.TranslateAsync(() => reads.FindEpochEndAsync(Follow(partition), epochs, epoch, ct));
 
     public IReadOnlyList<PartitionStatus> Describe(TopicId topic) => [.. PartitionsOf(topic).Select(Describe)];
 

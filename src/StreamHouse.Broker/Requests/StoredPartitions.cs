@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Producers;
+using StreamHouse.Broker.Reading;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Broker.Topics;
@@ -15,6 +16,9 @@ internal abstract class StoredPartitions(Guid clusterId, string? agentGroup, Bro
 {
     private readonly ProducerIds _producerIds = new(ports.Metadata);
     private readonly SharedScan<IReadOnlyDictionary<TopicPartition, long>> _sliceBytes = new(ports.Metadata.ReadSliceBytesAsync, ports.Clock);
+
+    /// <summary>See <see cref="IPartitions.Marks"/>.</summary>
+    public IHistoryMarks Marks { get; } = new HistoryMarks(ports.Metadata, ports.Clock);
 
     /// <summary>See <see cref="IPartitions.NewProducerIdAsync"/>.</summary>
     public Task<long> NewProducerIdAsync(CancellationToken ct) => StorageFaults.TranslateAsync(() => _producerIds.NextAsync(ct));

@@ -12,4 +12,7 @@ internal static partial class Log
 
     [LoggerMessage(3, LogLevel.Warning, "{Topic} was deleted and created again. Reading the new topic from its beginning")]
     public static partial void Replaced(ILogger logger, string topic);
+
+    [LoggerMessage(4, LogLevel.Warning, "{Topic}/{Partition} was restored since offset {Offset} was read. Reading it again from offset {Common} on")]
+    public static partial void Restored(ILogger logger, string topic, int partition, long offset, long common);
 }

@@ -22,6 +22,9 @@ internal sealed class PartitionCursor(int partition, ConsumerStart start)
     /// <summary>The topic that the positions belong to. It is null until a server has named it.</summary>
     public ByteString? TopicId { get; private set; }
 
+    /// <summary>The server's name for the history of <see cref="Fetched"/>. It is empty after a jump.</summary>
+    public string History { get; set; } = "";
+
     /// <summary>The last committed position.</summary>
     public long? Committed { get; set; }
 
@@ -63,6 +66,7 @@ internal sealed class PartitionCursor(int partition, ConsumerStart start)
         // An offset means the topic that was read, unless the user answers a failure with it.
         TopicId = start is { Kind: ConsumerStart.StartKind.Offset, Value: > 0 } && !IsFailed ? TopicId : null;
         IsFailed = false;
+        History = "";
         Version++;
         bool isOffset = start.Kind == ConsumerStart.StartKind.Offset;
         Fetched = isOffset ? start.Value : null;
@@ -119,6 +123,7 @@ internal sealed class PartitionCursor(int partition, ConsumerStart start)
             Done = null;
         }
         Fetched = null;
+        History = "";
     }
 
     /// <summary>Sets the start offset once it is known.</summary>

@@ -291,6 +291,7 @@ internal sealed partial class PartitionCursors(string topic) : IDisposable
                     {
                         Partition = cursor.Partition,
                         Start = new StartPosition { Kind = StartPosition.Types.Kind.Offset, Offset = offset },
+                        History = cursor.History,
                     });
                 }
             }
@@ -334,7 +335,7 @@ internal sealed partial class PartitionCursors(string topic) : IDisposable
 
     /// <summary>Advances a partition past a message of its subscription.</summary>
     /// <returns>Null if the message is no longer wanted.</returns>
-    public Taken? TryTake(int partition, int changes, long nextOffset)
+    public Taken? TryTake(int partition, int changes, long nextOffset, string history)
     {
         lock (_gate)
         {
@@ -342,8 +343,20 @@ internal sealed partial class PartitionCursors(string topic) : IDisposable
             {
                 return null;
             }
-            taken.Cursor.Fetched = nextOffset;
+            (taken.Cursor.Fetched, taken.Cursor.History) = (nextOffset, history);
             return taken;
+        }
+    }
+
+    /// <summary>Notes the histories that a subscription names for the offsets that it has reached.</summary>
+    public void NoteHistories(IReadOnlyDictionary<int, string> histories, int changes)
+    {
+        lock (_gate)
+        {
+            foreach ((int partition, string history) in histories)
+            {
+                FindLocked(partition, changes)?.Cursor.History = history;
+            }
         }
     }
 

@@ -243,6 +243,10 @@ internal sealed class TopicReader : IAsyncDisposable
     /// <returns>Whether the subscription still matches what to read.</returns>
     private bool Accept(Delivery delivery, int changes, StreamEnd end)
     {
+        if (delivery.OtherHistories is { } histories)
+        {
+            _cursors.NoteHistories(histories, changes);
+        }
         if (delivery.IsHeartbeat)
         {
             Succeed(null);
@@ -253,7 +257,7 @@ internal sealed class TopicReader : IAsyncDisposable
             {
                 delivery.Dispose();
                 _broken.Add(delivery.Partition);
-                return Fail(delivery.Partition, changes, error, end);
+                return Fail(delivery.Partition, changes, error, delivery.IsReplaced ? delivery.NextOffset : null, end);
             }
             if (_broken.Contains(delivery.Partition))
             {
@@ -267,7 +271,7 @@ internal sealed class TopicReader : IAsyncDisposable
                 delivery.Dispose();
                 return false;
             }
-            if (_cursors.TryTake(delivery.Partition, changes, delivery.NextOffset) is { } taken)
+            if (_cursors.TryTake(delivery.Partition, changes, delivery.NextOffset, delivery.History) is { } taken)
             {
                 _queue.Add(new Prefetched(_cursors, taken.Cursor, taken.Version, taken.From, delivery, null));
                 return true;
@@ -297,7 +301,7 @@ internal sealed class TopicReader : IAsyncDisposable
     }
 
     /// <returns>Whether to keep the subscription for the other partitions until it is time to retry this one.</returns>
-    private bool Fail(int partition, int changes, StreamHouseException error, StreamEnd end)
+    private bool Fail(int partition, int changes, StreamHouseException error, long? replacedFrom, StreamEnd end)
     {
         if (error is { Code: StreamHouseErrorCode.UnknownTopic, IsRetriable: false })
         {
@@ -306,6 +310,8 @@ internal sealed class TopicReader : IAsyncDisposable
         }
         ConsumerStart? reset = error.Code != StreamHouseErrorCode.OffsetOutOfRange ? null : _options.OffsetReset switch
         {
+            // The records that have replaced those of a lost history are all new to the user.
+            not OffsetReset.Fail when replacedFrom is { } from => from > 0 ? ConsumerStart.At(from) : ConsumerStart.Earliest,
             OffsetReset.Earliest => ConsumerStart.Earliest,
             OffsetReset.Latest => ConsumerStart.Latest,
             _ => null,
@@ -314,7 +320,11 @@ internal sealed class TopicReader : IAsyncDisposable
         {
             return false;
         }
-        if (reset is not null)
+        if (reset is not null && replacedFrom is { } common)
+        {
+            Log.Restored(_log, _topic, partition, failed.From, common);
+        }
+        else if (reset is not null)
         {
             Log.Reset(_log, _topic, partition, failed.From, _options.OffsetReset);
         }

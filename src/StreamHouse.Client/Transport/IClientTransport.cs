@@ -84,6 +84,15 @@ internal sealed class Delivery(IDisposable? owner) : IDisposable
     /// <summary>The offset after the last record of this message.</summary>
     public long NextOffset { get; init; }
 
+    /// <summary>Names the history of <see cref="NextOffset"/>. It is empty if the server is older.</summary>
+    public string History { get; init; } = "";
+
+    /// <summary>New histories for the offsets of other partitions. Null if there are none.</summary>
+    public IReadOnlyDictionary<int, string>? OtherHistories { get; init; }
+
+    /// <summary>Whether the error says that the log may have other records from <see cref="NextOffset"/> on, as after a restore.</summary>
+    public bool IsReplaced { get; init; }
+
     /// <summary>The topic's number of partitions if it was ever split, else 0.</summary>
     public int SplitPartitions { get; init; }
 

@@ -103,6 +103,10 @@ public sealed record ClusterNode(Session Session, int NodeId, bool IsDraining, b
     /// </summary>
     public IReadOnlyDictionary<string, int>? BrokerIds { get; init; }
 
+    /// <summary>Whether a server runs a version before 0.7.</summary>
+    public static bool IsOlder(ClusterNode node) =>
+        Version.TryParse(node.Session.Version, out Version? version) && version is { Major: 0, Minor: < 7 };
+
     /// <summary>The id under which Kafka clients know the process at one of its endpoints.</summary>
     public int BrokerIdAt(string endpoint) => BrokerIds is not null && BrokerIds.TryGetValue(endpoint, out int id) ? id : NodeId;
 

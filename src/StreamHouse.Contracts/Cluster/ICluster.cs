@@ -20,6 +20,9 @@ public interface ICluster
     /// </summary>
     bool HasSteppedAside => false;
 
+    /// <summary>Whether a server runs a version before 0.7.</summary>
+    bool HasOlderServers => View?.Nodes.Any(ClusterNode.IsOlder) == true;
+
     /// <summary>Shows and changes which servers lead which partitions.</summary>
     IClusterAdmin Admin { get; }
 

@@ -35,6 +35,9 @@ public static class LinkFacts
     /// <summary>Of every topic: <c>number:id</c> for each of the last starts of the cluster's servers.</summary>
     public const string Starts = "streamhouse.starts";
 
+    /// <summary>Of every topic: the cluster's version, read with the <see cref="Starts"/>. Each new leader epoch raises it.</summary>
+    public const string StartsVersion = "streamhouse.starts.version";
+
     /// <summary>Of every topic: the number of partitions that the responding server knows.</summary>
     public const string Partitions = "streamhouse.partitions";
 

@@ -5,6 +5,9 @@ namespace StreamHouse.Contracts.Partitions;
 /// <summary>Writes and reads partitions. Only an API server forwards requests to the leaders.</summary>
 public interface IPartitions
 {
+    /// <summary>Names the history of leader epochs.</summary>
+    IHistoryMarks Marks { get; }
+
     /// <summary>
     /// Sequences a batch, or queues it behind earlier ones of its partition, before the method returns. The task completes when the batch is
     /// acknowledged or rejected. Call it in arrival order, because the call order is the order in the log. Only while the first batch of a
@@ -51,6 +54,9 @@ public interface IPartitions
     /// <param name="epoch">The leader epoch. 0 counts as the first one, which is 1.</param>
     /// <param name="ct">Cancels the lookup.</param>
     Task<EpochEnd> FindEpochEndAsync(TopicPartition partition, long epoch, CancellationToken ct);
+
+    /// <summary>Like <see cref="FindEpochEndAsync"/>, but also for partitions that other servers lead.</summary>
+    Task<EpochEnd> FindEpochEndAsFollowerAsync(TopicPartition partition, long epoch, CancellationToken ct) => FindEpochEndAsync(partition, epoch, ct);
 
     /// <summary>Allocates a producer id that was never used before. Its epoch is 0.</summary>
     Task<long> NewProducerIdAsync(CancellationToken ct);

@@ -8,6 +8,7 @@ using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Budgets;
 using StreamHouse.Services.Listening;
 using StreamHouse.Services.Metrics;
+using StreamHouse.Services.Reading;
 using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Limits;
@@ -32,6 +33,7 @@ internal sealed class Subscription(
     private readonly ByteString _topicId = TopicLookup.BytesOf(topic.Id);
     private readonly List<FetchPartition> _followed = [];
     private readonly List<SubscribeResponse> _errors = [];
+    private readonly SubscribedHistories _histories = new(broker.Partitions);
     private bool _followsAll;
     private int _partitionsKnown;
     private ErrorDetail? _lastError;
@@ -68,6 +70,7 @@ internal sealed class Subscription(
                 Isolation = IsolationLevel.ReadCommitted,
             };
             using FetchResult result = await memory.ReadAsync(new CheckedFetch(broker, _caller), next, ct);
+            await _histories.FollowAsync(result, _followed, ct);
             long bytes = result.Partitions.Sum(static p => (long)p.Bytes);
             _caller.Charge(QuotaKind.FetchedBytes, bytes);
             using IDisposable? copy = bytes < HeldBytesMin ? null : memory.Hold(bytes, call);
@@ -75,6 +78,7 @@ internal sealed class Subscription(
             if (!sent)
             {
                 SubscribeResponse beat = new() { Heartbeat = true, TopicId = _topicId, SplitPartitions = FindSplit()?.Partitions ?? 0 };
+                _histories.AddTo(beat);
                 await responses.AddAsync(new(beat, CommittedBatches.None));
                 FollowNewPartitions();
             }
@@ -96,7 +100,12 @@ internal sealed class Subscription(
         for (int i = result.Partitions.Count - 1; i >= 0; i--)
         {
             PartitionFetch fetched = result.Partitions[i];
-            if (fetched.Error != BrokerErrorCode.None)
+            if (_histories.TryTakeRefusal(fetched.Partition.Partition, out (long? Common, BrokerException? Error) refusal))
+            {
+                Refuse(_followed[i], refusal.Common, refusal.Error);
+                _followed.RemoveAt(i);
+            }
+            else if (fetched.Error != BrokerErrorCode.None)
             {
                 Fail(fetched.Partition.Partition, _followed[i].Offset, ConsumerService.ErrorOf(broker, fetched, topic.Name));
                 metrics.FetchAnswered(FrontEnd.Grpc, fetched.Error, clock.GetElapsedTime(began));
@@ -121,6 +130,7 @@ internal sealed class Subscription(
                     TopicId = _topicId,
                 };
                 AddSplits(delivery);
+                _histories.AddTo(delivery);
                 await responses.AddAsync(new(delivery, batches));
                 _followed[i] = _followed[i] with { Offset = batches.NextOffset };
                 sent = true;
@@ -156,10 +166,17 @@ internal sealed class Subscription(
         }
     }
 
-    private void Fail(int partition, long offset, ErrorDetail error)
+    private void Refuse(FetchPartition asked, long? common, BrokerException? failure)
+    {
+        int partition = asked.Partition.Partition;
+        BrokerException error = failure ?? ReadHistory.Stale(topic.Name, asked.Offset, common!.Value);
+        Fail(partition, common ?? asked.Offset, BrokerErrors.Detail(broker, error.Code, error.Message, topic.Name, partition), isReplaced: failure is null);
+    }
+
+    private void Fail(int partition, long offset, ErrorDetail error, bool isReplaced = false)
     {
         _lastError = error;
-        _errors.Add(new SubscribeResponse { Partition = partition, NextOffset = offset, Error = error, TopicId = _topicId });
+        _errors.Add(new SubscribeResponse { Partition = partition, NextOffset = offset, Error = error, TopicId = _topicId, Replaced = isReplaced });
     }
 
     // Errors follow the records that are there: clients may subscribe again after an error, and would drop the records behind it.
@@ -193,6 +210,7 @@ internal sealed class Subscription(
             {
                 throw new BrokerException(BrokerErrorCode.InvalidRequest, $"The request names partition {start.Partition} twice.");
             }
+            _histories.Expect(start.Partition, start.History);
             await FollowAsync(start.Partition, start.Start ?? request.Start, ct);
         }
     }

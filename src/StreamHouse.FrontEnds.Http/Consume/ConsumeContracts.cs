@@ -8,13 +8,14 @@ namespace StreamHouse.FrontEnds.Http.Consume;
 /// <param name="Partition">The partition.</param>
 /// <param name="Records">The records, in offset order.</param>
 /// <param name="NextOffset">The next offset to read.</param>
+/// <param name="History">Names the history of the next offset. Pass it with that offset, so that a restore of the cluster is noticed.</param>
 /// <param name="HighWatermark">The offset after the last acknowledged record.</param>
 /// <param name="LastStableOffset">Consumers can read the records below this offset. The others wait for an open transaction.</param>
 /// <param name="LogStartOffset">The first readable offset.</param>
 /// <param name="Consistency">The level that the read reached: <c>eventual</c>, <c>strong</c> or <c>linearizable</c>.</param>
 internal sealed record FetchAnswer(
-    string Topic, Guid TopicId, int Partition, IReadOnlyList<ConsumedRecord> Records, long NextOffset, long HighWatermark, long LastStableOffset,
-    long LogStartOffset, string Consistency);
+    string Topic, Guid TopicId, int Partition, IReadOnlyList<ConsumedRecord> Records, long NextOffset, string History, long HighWatermark,
+    long LastStableOffset, long LogStartOffset, string Consistency);
 
 /// <summary>A record in the response of a read.</summary>
 internal record ConsumedRecord

@@ -37,23 +37,26 @@ internal sealed class ConsumeEndpoint(
 
     private static async Task HandleAsync(
         string topic, int partition, long? offset, string? timestamp, string? from, int? limit, int? maxBytes, string? wait, string? encoding,
-        string? keyEncoding, string? consistency, Guid? topicId, HttpContext context, ConsumeEndpoint endpoint)
+        string? keyEncoding, string? consistency, Guid? topicId, string? history, HttpContext context, ConsumeEndpoint endpoint)
     {
         StartPosition start = StartPosition.Parse(offset, timestamp, from, OffsetQuery.Earliest)
             with { Consistency = Arguments.Consistency(nameof(consistency), consistency) };
+        ReadHistory read = offset is not null || string.IsNullOrEmpty(history)
+            ? ReadHistory.Parse(history)
+            : throw Arguments.Invalid("'history' needs the 'offset' that it belongs to.");
         FieldEncodings encodings = Arguments.Encodings(encoding, keyEncoding);
         HttpApiOptions options = endpoint.Options;
         int limitWanted = Arguments.InRange(nameof(limit), limit, LimitDefault, 1, options.FetchRecordsMax);
         int bytesWanted = Arguments.InRange(nameof(maxBytes), maxBytes, BytesDefault, 1, options.FetchBytesMax);
         TimeSpan waitMax = Arguments.Duration(nameof(wait), wait, options.FetchWaitMax);
-        await endpoint.ConsumeAsync(context, topic, topicId, partition, start, limitWanted, bytesWanted, waitMax, encodings);
+        await endpoint.ConsumeAsync(context, topic, topicId, partition, start, read, limitWanted, bytesWanted, waitMax, encodings);
     }
 
     private HttpApiOptions Options => options;
 
     private async Task ConsumeAsync(
-        HttpContext context, string topic, Guid? topicId, int partitionNumber, StartPosition start, int limit, int bytesMax, TimeSpan wait,
-        FieldEncodings encodings)
+        HttpContext context, string topic, Guid? topicId, int partitionNumber, StartPosition start, ReadHistory history, int limit, int bytesMax,
+        TimeSpan wait, FieldEncodings encodings)
     {
         long arrivedAt = clock.GetTimestamp();
         BrokerErrorCode code = BrokerErrorCode.Internal;
@@ -70,16 +73,25 @@ internal sealed class ConsumeEndpoint(
                 TimeSpan left = reads == 1 ? wait : TimeSpan.FromTicks(Math.Max(0, (wait - clock.GetElapsedTime(arrivedAt)).Ticks));
                 using FetchResult result = await FetchAsync(caller, partition, offset, bytesMax, left, start.Consistency, ending.Token);
                 PartitionFetch fetch = result.Partitions[0];
+                if (await history.FindDivergenceAsync(broker.Partitions, fetch, offset, context.RequestAborted) is { } common)
+                {
+                    throw ReadHistory.Stale(topic, offset, common);
+                }
                 if (fetch.Error != BrokerErrorCode.None)
                 {
                     string message = fetch.Message ?? $"Partition {partitionNumber} of '{topic}' cannot be read.";
                     throw new BrokerException(fetch.Error, message) { Partition = partition };
                 }
+                if (ReadHistory.EpochOf(fetch, offset) is >= 0 and var epoch && (epoch > history.Epoch || history.Mark is null))
+                {
+                    string? mark = await broker.Partitions.Marks.MarkAsync([(partition, epoch)], history.Mark, context.RequestAborted);
+                    history = new ReadHistory(Math.Max(history.Epoch, epoch), mark);
+                }
                 string level = Arguments.NameOf(ReadLevels.Reached(broker, partition.Topic, start.Consistency, left));
                 using UnpackedRoom room = new(memory);
                 (long next, bool isFound) = raw
-                    ? WriteRaw(answer, context.Response, fetch, offset, level, room)
-                    : WriteJson(answer, topic, fetch, offset, limit, encodings, level, room);
+                    ? WriteRaw(answer, context.Response, fetch, offset, history, level, room)
+                    : WriteJson(answer, topic, fetch, offset, history, limit, encodings, level, room);
                 if (!isFound && room.IsCut)
                 {
                     result.Dispose();
@@ -137,19 +149,21 @@ internal sealed class ConsumeEndpoint(
     }
 
     private (long Next, bool IsFound) WriteRaw(
-        PooledWriter answer, HttpResponse response, PartitionFetch fetch, long offset, string level, UnpackedRoom room)
+        PooledWriter answer, HttpResponse response, PartitionFetch fetch, long offset, ReadHistory history, string level, UnpackedRoom room)
     {
         using RecordBatchReader reader = ServerReaders.OfLogs(broker.Server.Limits.DecompressedBatchBytesMax);
         RawSink sink = new(response, answer);
         long next = FetchedRecords.ReadInto(fetch, offset, reader, sink, room);
         response.Headers["Streamhouse-Next-Offset"] = next.ToString(CultureInfo.InvariantCulture);
         response.Headers["Streamhouse-Topic-Id"] = fetch.Partition.Topic.Value.ToString();
+        response.Headers["Streamhouse-History"] = history.ToString();
         response.Headers["Streamhouse-Consistency"] = level;
         return (next, sink.Found);
     }
 
     private (long Next, bool IsFound) WriteJson(
-        PooledWriter answer, string topic, PartitionFetch fetch, long offset, int limit, FieldEncodings encodings, string level, UnpackedRoom room)
+        PooledWriter answer, string topic, PartitionFetch fetch, long offset, ReadHistory history, int limit, FieldEncodings encodings, string level,
+        UnpackedRoom room)
     {
         using var json = new Utf8JsonWriter(answer, RecordJson.Options);
         using RecordBatchReader reader = ServerReaders.OfLogs(broker.Server.Limits.DecompressedBatchBytesMax);
@@ -162,6 +176,7 @@ internal sealed class ConsumeEndpoint(
         long next = FetchedRecords.ReadInto(fetch, offset, reader, sink, room);
         json.WriteEndArray();
         json.WriteNumber("nextOffset"u8, next);
+        json.WriteString("history"u8, history.ToString());
         json.WriteNumber("highWatermark"u8, fetch.HighWatermark);
         json.WriteNumber("lastStableOffset"u8, fetch.LastStableOffset);
         json.WriteNumber("logStartOffset"u8, fetch.LogStartOffset);

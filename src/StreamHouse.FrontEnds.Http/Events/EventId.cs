@@ -2,6 +2,7 @@ using System.Globalization;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Http.Requests;
+using StreamHouse.Services.Reading;
 
 namespace StreamHouse.FrontEnds.Http.Events;
 
@@ -13,18 +14,21 @@ internal readonly record struct EventPosition(long Offset, long Epoch)
 }
 
 /// <summary>
-/// A parsed Last-Event-ID, such as <c>0:15:3,2:7:3@TOPIC</c>. The topic's id and the epochs name the history that the offsets belong to.
+/// A parsed Last-Event-ID, such as <c>0:15:3,2:7:3@TOPIC.MARK</c>. The topic's id, the epochs and the mark name the history that the offsets belong to.
 /// A client can also write one itself, with only partitions and offsets.
 /// </summary>
-internal sealed record EventId(Dictionary<int, EventPosition> Positions, TopicId? Topic)
+internal sealed record EventId(Dictionary<int, EventPosition> Positions, TopicId? Topic, string? Mark)
 {
     public static EventId Parse(string id)
     {
         string[] halves = id.Split('@', 2);
         TopicId? topic = null;
+        string? mark = null;
         if (halves is [_, string text])
         {
-            topic = Guid.TryParseExact(text, "N", out Guid parsed) ? new TopicId(parsed) : throw Invalid(id);
+            string[] names = text.Split('.', 2);
+            topic = Guid.TryParseExact(names[0], "N", out Guid parsed) ? new TopicId(parsed) : throw Invalid(id);
+            mark = names is not [_, string given] ? null : ReadHistory.IsMark(given) ? given : throw Invalid(id);
         }
         Dictionary<int, EventPosition> positions = [];
         foreach (string[] parts in halves[0].Split(',').Select(position => position.Split(':')))
@@ -39,7 +43,7 @@ internal sealed record EventId(Dictionary<int, EventPosition> Positions, TopicId
                 throw Invalid(id);
             }
         }
-        return new EventId(positions, topic);
+        return new EventId(positions, topic, mark);
     }
 
     private static bool TryParse(string text, out long number) =>

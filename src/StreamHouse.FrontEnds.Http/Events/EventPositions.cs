@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
+using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Http.Requests;
 
@@ -11,10 +12,14 @@ namespace StreamHouse.FrontEnds.Http.Events;
 /// The position in each partition that an event stream follows. As text, they are the <see cref="EventId"/> of every event.
 /// A client that reconnects sends the id of its last event as Last-Event-ID, and the stream resumes there in every partition.
 /// </summary>
-internal sealed class EventPositions(TopicId topic, int[] partitions, EventPosition[] positions)
+internal sealed class EventPositions(TopicId topic, int[] partitions, EventPosition[] positions, string? mark)
 {
-    private readonly byte[] _idEnd = Encoding.ASCII.GetBytes($"@{topic.Value:N}");
     private readonly List<int> _followed = [.. Enumerable.Range(0, partitions.Length)];
+    private string? _mark = mark;
+    private byte[] _idEnd = EndOfId(topic, mark);
+
+    /// <summary>Whether the ids have only partitions and offsets, because a server before 0.7 may get them.</summary>
+    public bool IsPlain { get; set; }
 
     /// <summary>Indexes of the partitions that the stream reads. The others keep their offsets until the client reconnects.</summary>
     public IReadOnlyList<int> Followed => _followed;
@@ -33,7 +38,43 @@ internal sealed class EventPositions(TopicId topic, int[] partitions, EventPosit
 
     public long EpochOf(int index) => positions[index].Epoch;
 
-    public void SetEpoch(int index, long epoch) => positions[index] = positions[index] with { Epoch = epoch };
+    /// <summary>Moves back to an offset that is sound in every history.</summary>
+    /// <returns>The gap to report.</returns>
+    public EventGap Rewind(int index, long common)
+    {
+        EventGap gap = new(partitions[index], Math.Max(0, this[index]), common) { Replaced = true };
+        positions[index] = new EventPosition(common, EventPosition.Unknown);
+        return gap;
+    }
+
+    /// <summary>Leaves a history that the topic does not have. The client needs all records, also of the partitions that other servers lead.</summary>
+    public List<EventGap> StartOver()
+    {
+        SetMark(null);
+        return [.. partitions.Select((_, index) => Rewind(index, 0))];
+    }
+
+    /// <summary>Ties the offsets of the followed partitions to the epochs in which they are read.</summary>
+    /// <param name="marks">Names the history of new epochs.</param>
+    /// <param name="epochOf">Returns the epoch for a place in <see cref="Followed"/>, or -1.</param>
+    /// <param name="ct">Cancels the call.</param>
+    public async ValueTask FollowEpochsAsync(IHistoryMarks marks, Func<int, long> epochOf, CancellationToken ct)
+    {
+        List<(TopicPartition Partition, long Epoch)>? seen = null;
+        for (int i = 0; i < _followed.Count; i++)
+        {
+            int index = _followed[i];
+            if (epochOf(i) is >= 0 and var epoch && (epoch > EpochOf(index) || _mark is null))
+            {
+                (seen ??= []).Add((new TopicPartition(topic, partitions[index]), epoch));
+                positions[index] = positions[index] with { Epoch = Math.Max(epoch, EpochOf(index)) };
+            }
+        }
+        if (seen is not null)
+        {
+            SetMark(await marks.MarkAsync(seen, _mark, ct));
+        }
+    }
 
     /// <summary>Parses the parameter <c>partitions=0,2</c>. Without it, returns all partitions of the topic.</summary>
     public static int[] ParsePartitions(string? text, TopicDescription topic, int partitionsMax)
@@ -52,11 +93,19 @@ internal sealed class EventPositions(TopicId topic, int[] partitions, EventPosit
         {
             (long offset, long epoch) = positions[i];
             string separator = i > 0 ? "," : "";
-            Utf8.TryWrite(output.GetSpan(LongestPosition), CultureInfo.InvariantCulture, $"{separator}{partitions[i]}:{offset}:{epoch}", out int written);
+            Span<byte> room = output.GetSpan(LongestPosition);
+            int written;
+            _ = IsPlain
+                ? Utf8.TryWrite(room, CultureInfo.InvariantCulture, $"{separator}{partitions[i]}:{offset}", out written)
+                : Utf8.TryWrite(room, CultureInfo.InvariantCulture, $"{separator}{partitions[i]}:{offset}:{epoch}", out written);
             output.Advance(written);
         }
-        output.Write(_idEnd);
+        output.Write(IsPlain ? [] : _idEnd);
     }
+
+    private static byte[] EndOfId(TopicId topic, string? mark) => Encoding.ASCII.GetBytes(mark is null ? $"@{topic.Value:N}" : $"@{topic.Value:N}.{mark}");
+
+    private void SetMark(string? newer) => (_mark, _idEnd) = (newer, EndOfId(topic, newer));
 
     private static int ParsePartition(string text, TopicDescription topic) =>
         int.TryParse(text.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out int partition)

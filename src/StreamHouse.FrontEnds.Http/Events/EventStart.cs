@@ -2,6 +2,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Http.Consume;
+using StreamHouse.Services.Reading;
 
 namespace StreamHouse.FrontEnds.Http.Events;
 
@@ -9,9 +10,6 @@ namespace StreamHouse.FrontEnds.Http.Events;
 /// <param name="resumed">The id that the client has sent. Null for its first request.</param>
 internal sealed class EventStart(IBroker broker, TopicDescription topic, StartPosition start, EventId? resumed)
 {
-    /// <summary>Whether the id is from an earlier topic of this name.</summary>
-    public bool IsOfOtherTopic => resumed?.Topic is { } id && id != topic.Id;
-
     public async Task<EventPositions> FindAsync(int[] partitions, List<PartitionElsewhere> elsewhere, CancellationToken ct)
     {
         var positions = new EventPosition[partitions.Length];
@@ -21,47 +19,44 @@ internal sealed class EventStart(IBroker broker, TopicDescription topic, StartPo
             positions[i] = PositionInId(partition);
             if (positions[i].Offset == EventPosition.Unknown && !elsewhere.Exists(e => e.Partition == partition))
             {
-                positions[i] = await FindFirstAsync(new TopicPartition(topic.Id, partition), ct);
+                positions[i] = new EventPosition(await start.FindAsync(broker, new TopicPartition(topic.Id, partition), ct), EventPosition.Unknown);
             }
         }
-        return new EventPositions(topic.Id, partitions, positions);
+        return new EventPositions(topic.Id, partitions, positions, resumed?.Mark) { IsPlain = broker.Cluster.HasOlderServers };
     }
 
-    /// <summary>Returns a gap for each partition of the earlier topic that the stream follows.</summary>
-    public IEnumerable<EventGap> GapsOfOtherTopic(int[] partitions) => partitions.Select(partition =>
-        new EventGap(partition, Math.Max(0, resumed!.Positions.GetValueOrDefault(partition).Offset), To: 0) { Replaced = true });
-
-    /// <summary>Returns the offset from which the log differs from the one that the client has read, as after a restore. Null if it does not.</summary>
-    public async Task<long?> FindDivergenceAsync(int partition, CancellationToken ct)
+    /// <summary>Moves back to where the logs differ from those that the client has read, and ties the positions to this history.</summary>
+    /// <param name="positions">The positions. They stay sound at each gap, and after a failure.</param>
+    /// <param name="report">Gets each gap.</param>
+    /// <param name="ct">Cancels the lookups.</param>
+    /// <exception cref="BrokerException">The client must reconnect to find out.</exception>
+    public async Task RewindAsync(EventPositions positions, Action<EventGap> report, CancellationToken ct)
     {
-        EventPosition position = PositionInId(partition);
-        if (position.Epoch == EventPosition.Unknown || position.Offset <= 0)
+        if ((resumed?.Topic ?? topic.Id) != topic.Id || (resumed?.Mark is { } mark && await broker.Partitions.Marks.IsLostAsync(mark, ct)))
         {
-            return null;
+            positions.StartOver().ForEach(report);
         }
-        EpochEnd end = await broker.Partitions.FindEpochEndAsync(new TopicPartition(topic.Id, partition), position.Epoch, ct);
 
-        // This log has not reached the client's epoch, so nothing shows where the two histories part.
-        long common = end == EpochEnd.Unknown ? 0 : end.EndOffset;
-        return common < position.Offset ? common : null;
-    }
-
-    // The client needs all records of a new topic, and of a partition that was added while it was away.
-    private EventPosition PositionInId(int partition)
-    {
-        EventPosition first = new(0, EventPosition.Unknown);
-        if (resumed is null)
+        // The offsets were found first. An epoch that ended before its offset would look like a divergence.
+        PartitionStatus[] logs = [.. positions.Followed.Select(index => broker.Partitions.Describe(new TopicPartition(topic.Id, positions.Partition(index))))];
+        foreach ((int index, PartitionStatus log) in positions.Followed.Zip(logs))
         {
-            return first with { Offset = EventPosition.Unknown };
+            ReadHistory read = new(positions.EpochOf(index), Mark: null);
+            if (await read.FindDivergenceAsync(broker.Partitions, log.Partition, positions[index], leaderEpoch: -1, ct) is { } common)
+            {
+                report(positions.Rewind(index, common));
+            }
         }
-        return IsOfOtherTopic ? first : resumed.Positions.GetValueOrDefault(partition, first);
+
+        // An offset that a client has written itself may lie beyond the end.
+        await positions.FollowEpochsAsync(
+            broker.Partitions.Marks,
+            i => logs[i].Online && (resumed is null || positions[positions.Followed[i]] <= logs[i].HighWatermark) ? logs[i].LeaderEpoch : EventPosition.Unknown,
+            ct);
     }
 
-    // The offset comes first. An epoch that ended before it would look like a divergence.
-    private async Task<EventPosition> FindFirstAsync(TopicPartition partition, CancellationToken ct)
-    {
-        long offset = await start.FindAsync(broker, partition, ct);
-        PartitionStatus status = broker.Partitions.Describe(partition);
-        return new EventPosition(offset, status.Online ? status.LeaderEpoch : EventPosition.Unknown);
-    }
+    // The client needs all records of a partition that was added while it was away.
+    private EventPosition PositionInId(int partition) => resumed is null
+        ? new EventPosition(EventPosition.Unknown, EventPosition.Unknown)
+        : resumed.Positions.GetValueOrDefault(partition, new EventPosition(0, EventPosition.Unknown));
 }

@@ -65,15 +65,12 @@ internal sealed class EventsEndpoint(
         using var events = new EventWriter(positions, encodings);
         context.Response.BeginStream("text/event-stream");
         events.WriteRetry();
-        foreach (EventGap gap in beginning.IsOfOtherTopic ? beginning.GapsOfOtherTopic(followed) : [])
-        {
-            WriteGap(gap, events);
-        }
-        Leave(elsewhere, positions, events);
-        events.WritePosition();
+        positions.Leave(elsewhere);
         try
         {
-            bool canRead = await RewindAsync(context, topic, beginning, positions, events, ending.Token);
+            bool canRead = await RewindAsync(context, beginning, positions, events, ending.Token);
+            Leave(elsewhere, positions, events);
+            events.WritePosition();
             await SendAsync(context, events, ending.Token);
             if (canRead)
             {
@@ -106,30 +103,19 @@ internal sealed class EventsEndpoint(
             };
     }
 
-    // Moves back to where the log differs from what the client has read. Returns false if the client must reconnect to find that out.
-    private async Task<bool> RewindAsync(
-        HttpContext context, TopicDescription topic, EventStart beginning, EventPositions positions, EventWriter events, CancellationToken ct)
+    // Returns false if the client must reconnect to find out whether its history is lost.
+    private async Task<bool> RewindAsync(HttpContext context, EventStart beginning, EventPositions positions, EventWriter events, CancellationToken ct)
     {
-        foreach (int index in positions.Followed)
+        try
         {
-            int partition = positions.Partition(index);
-            try
-            {
-                if (await beginning.FindDivergenceAsync(partition, ct) is { } common)
-                {
-                    EventGap gap = new(partition, positions[index], common) { Replaced = true };
-                    positions[index] = common;
-                    positions.SetEpoch(index, EventPosition.Unknown);
-                    WriteGap(gap, events);
-                }
-            }
-            catch (BrokerException e)
-            {
-                WriteError(context, e.Code, e.Message, new TopicPartition(topic.Id, partition), events);
-                return false;
-            }
+            await beginning.RewindAsync(positions, gap => WriteGap(gap, events), ct);
+            return true;
         }
-        return true;
+        catch (BrokerException e)
+        {
+            WriteError(context, e.Code, e.Message, e.Partition, events);
+            return false;
+        }
     }
 
     private async Task PumpAsync(HttpContext context, TopicDescription topic, EventPositions positions, EventWriter events, CancellationToken ct)
@@ -141,6 +127,12 @@ internal sealed class EventsEndpoint(
         {
             bool hasQuota = await caller.WaitForQuotaAsync(QuotaKind.FetchedBytes, options.EventHeartbeatInterval, ct);
             using FetchResult? result = hasQuota ? await TryFetchAsync(fetch, RequestFor(topic, positions, caller), ct) : null;
+            positions.IsPlain = positions.IsPlain && broker.Cluster.HasOlderServers;
+            if (result is not null)
+            {
+                await positions.FollowEpochsAsync(
+                    broker.Partitions.Marks, i => ReadHistory.EpochOf(result.Partitions[i], positions[positions.Followed[i]]), ct);
+            }
             if (caller.HasEnded || !fetch.Check(topic.Name))
             {
                 // The client connects again, and learns the reason then.
@@ -229,7 +221,6 @@ internal sealed class EventsEndpoint(
             try
             {
                 events.Begin(index);
-                positions.SetEpoch(index, fetch.LeaderEpoch);
                 positions[index] = FetchedRecords.ReadInto(fetch, positions[index], reader, events, room);
             }
             catch (BrokerException e)
@@ -256,9 +247,9 @@ internal sealed class EventsEndpoint(
     private static void WriteGap(EventGap gap, EventWriter events) =>
         events.WriteEvent("gap", JsonSerializer.SerializeToUtf8Bytes(gap, ApiJson.Context.EventGap));
 
-    private void WriteError(HttpContext context, BrokerErrorCode code, string message, TopicPartition partition, EventWriter events)
+    private void WriteError(HttpContext context, BrokerErrorCode code, string message, TopicPartition? partition, EventWriter events)
     {
-        Problem problem = Problem.Of(context, code, message) with { Leader = broker.FindLeader(partition, BoundListener.Http) };
+        Problem problem = Problem.Of(context, code, message) with { Leader = partition is { } known ? broker.FindLeader(known, BoundListener.Http) : null };
         events.WriteEvent("problem", JsonSerializer.SerializeToUtf8Bytes(problem, ApiJson.Context.Problem));
     }
 

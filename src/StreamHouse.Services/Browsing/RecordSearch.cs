@@ -147,6 +147,7 @@ internal sealed class RecordSearch(
         RecordFilter filter = new(request, lenses, Compile);
         using ChunkReader reader = new(broker, caller, topic, memory, clock, ct);
         ranges = ranges.Count > 0 ? ranges : await finder.FindAsync(partitions, reader);
+        CursorHistory? history = await CursorHistory.FollowAsync(broker, cursor, [.. partitions.Select(p => new TopicPartition(topic.Id, p))], ranges, ct);
         PartitionScan[] scans =
             [.. partitions.Zip(ranges, (p, r) => new PartitionScan(p, r, request.Order == SearchOrder.Unspecified, filter, limit))];
         List<(PartitionScan Scan, long Offset)> matches = await PageScan.FindAsync(scans, reader, limit, clock);
@@ -162,7 +163,7 @@ internal sealed class RecordSearch(
             PartitionsLeft = all.Count() - cursor.Skipped - partitions.Length,
         };
         page.Scanned = ranges.Sum(r => r.Count) - page.Remaining;
-        page.Cursor = isLive || page.Remaining > 0 ? new SearchCursor(cursor.Skipped, left).Format(topic.Id)
+        page.Cursor = isLive || page.Remaining > 0 ? new SearchCursor(cursor.Skipped, left) { History = history }.Format(topic.Id)
             : page.PartitionsLeft > 0 ? new SearchCursor(cursor.Skipped + partitions.Length, []).Format(topic.Id) : "";
         caller.Charge(QuotaKind.FetchedBytes, page.CalculateSize());
         return page;

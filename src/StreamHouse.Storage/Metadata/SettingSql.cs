@@ -1,3 +1,4 @@
+using System.Globalization;
 using StreamHouse.Broker.Metadata;
 
 namespace StreamHouse.Storage.Metadata;
@@ -8,13 +9,14 @@ internal static class SettingSql
     /// <summary>Reads what operators have set.</summary>
     public static Dictionary<string, string> Read(SqlSession session)
     {
-        Dictionary<string, string> settings = ReadWithStarts(session);
+        Dictionary<string, string> settings = ReadRows(session);
         settings.Remove(ServerStarts.Name);
         return settings;
     }
 
     /// <summary>Adds a process to the <see cref="ServerStarts"/>. The caller has locked the cluster's version.</summary>
-    public static void AddStart(SqlSession session, Guid incarnation) => WriteStarts(session, ServerStarts.Extend(ReadStarts(session), incarnation));
+    public static void AddStart(SqlSession session, Guid incarnation) =>
+        WriteStarts(session, ServerStarts.Extend(ReadStarts(session), incarnation, ClusterVersion.Read(session)));
 
     public static string? ReadStarts(SqlSession session) => Find(session, ServerStarts.Name);
 
@@ -30,9 +32,17 @@ internal static class SettingSql
         ("@name", ServerStarts.Name),
         ("@value", starts));
 
-    public static Dictionary<string, string> ReadWithStarts(SqlSession session) => session.Query(
-        $"SELECT name, value FROM cluster_settings WHERE name NOT LIKE '{SettingJournal.Prefix}%'",
-        row => KeyValuePair.Create(row.Text(0), row.Text(1))).ToDictionary(StringComparer.Ordinal);
+    // The version comes first. If the chain lacked a start below it, their mark would look like that of another history.
+    public static Dictionary<string, string> ReadWithStarts(SqlSession session)
+    {
+        long version = ClusterVersion.Read(session);
+        Dictionary<string, string> settings = ReadRows(session);
+        if (settings.ContainsKey(ServerStarts.Name))
+        {
+            settings[ServerStarts.VersionName] = version.ToString(CultureInfo.InvariantCulture);
+        }
+        return settings;
+    }
 
     public static int Change(SqlSession session, IReadOnlyDictionary<string, string?> changes)
     {
@@ -49,4 +59,8 @@ internal static class SettingSql
         SettingJournal.Note(session, changes.Keys);
         return changes.Count;
     }
+
+    private static Dictionary<string, string> ReadRows(SqlSession session) => session.Query(
+        $"SELECT name, value FROM cluster_settings WHERE name NOT LIKE '{SettingJournal.Prefix}%'",
+        row => KeyValuePair.Create(row.Text(0), row.Text(1))).ToDictionary(StringComparer.Ordinal);
 }

@@ -104,7 +104,7 @@ public static class MigrationUndo
         return true;
     }
 
-    // A mirror that knows a start of the fleet would take the unified server for a copy.
+    // A reader that knows a start or a mark of the fleet would take the unified server for a copy.
     // After an incomplete migration, the database may still have the older chain of an earlier fleet.
     private static void CarryStartsBack(SqlSession fleet, SqlSession unified)
     {
@@ -112,6 +112,7 @@ public static class MigrationUndo
         if (SettingSql.ReadStarts(fleet) is { } starts && !ServerStarts.Contradicts(starts, ownStart))
         {
             SettingSql.WriteStarts(unified, starts);
+            unified.Execute("UPDATE membership SET version = @version WHERE version < @version", ("@version", ClusterVersion.Read(fleet)));
         }
     }
 }

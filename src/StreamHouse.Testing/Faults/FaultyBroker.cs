@@ -60,8 +60,13 @@ internal sealed class FaultyBroker(IBroker broker, AppendFaults faults) : IBroke
         TopicPartition partition, OffsetQuery query, long timestampMs, OffsetPatience patience, CancellationToken ct) =>
         broker.Partitions.FindOffsetAsFollowerAsync(partition, query, timestampMs, patience, ct);
 
+    public IHistoryMarks Marks => broker.Partitions.Marks;
+
     public Task<EpochEnd> FindEpochEndAsync(TopicPartition partition, long epoch, CancellationToken ct) =>
         broker.Partitions.FindEpochEndAsync(partition, epoch, ct);
+
+    public Task<EpochEnd> FindEpochEndAsFollowerAsync(TopicPartition partition, long epoch, CancellationToken ct) =>
+        broker.Partitions.FindEpochEndAsFollowerAsync(partition, epoch, ct);
 
     public Task<long> NewProducerIdAsync(CancellationToken ct) => broker.Partitions.NewProducerIdAsync(ct);
 

@@ -303,7 +303,7 @@ public sealed class MigrationTests(S3Gateway gateway, OldServer old) : IClassFix
             UPDATE partition_leases SET epoch = 77, log_start_offset = end_offset; DELETE FROM group_offsets
             """);
         await using SqlMetadataStore paused = await rig.OpenFleetAsync();
-        string starts = ServerStarts.Extend((await paused.ReadSettingsAsync(Ct))[ServerStarts.Name], Guid.NewGuid());
+        string starts = ServerStarts.Extend((await paused.ReadSettingsAsync(Ct))[ServerStarts.Name], Guid.NewGuid(), version: 0);
         await rig.QueryAsync($"UPDATE cluster_settings SET value = '{starts}' WHERE name = '{ServerStarts.Name}'");
         await rig.MigrateAsync("--undo", "--dry-run");
         await rig.ShouldBeOpenAsync(source: false, fleet: true);

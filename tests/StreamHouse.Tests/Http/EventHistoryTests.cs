@@ -1,18 +1,25 @@
+using System.Net;
 using System.Net.Http.Json;
+using System.Text.Json.Nodes;
+using StreamHouse.Client;
 using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.Tests.Http;
 
-/// <summary>The id of an event names its history, so a client that reconnects never skips a record in silence.</summary>
+/// <summary>Event ids and other positions name their history, so a reader that continues never skips a record in silence.</summary>
 public sealed class EventHistoryTests : IAsyncLifetime
 {
     private const string Events = "/v1/topics/t/events";
+    private const string Records = "/v1/topics/t/partitions/0/records";
+    private const string Tail = "/v1/topics/t/records?order=live";
 
     private readonly string _root = TestSite.CreateFolder();
     private EmbeddedServer _server = null!;
     private HttpClient _http = null!;
 
     private string Data => Path.Combine(_root, "data");
+
+    private string Copy => Path.Combine(_root, "copy");
 
     public async ValueTask InitializeAsync()
     {
@@ -56,40 +63,166 @@ public sealed class EventHistoryTests : IAsyncLifetime
         (await events.ReadAsync())!.Value.ShouldBe("new 0");
     }
 
+    // The copy of a running server has the client's epoch, and the restored server begins the next one.
     [Fact]
     public async Task The_id_of_a_lost_end_gets_a_gap_and_the_records_that_replaced_it()
     {
         await ProduceAsync("kept");
-        await StopAsync();
-        string copy = Path.Combine(_root, "copy");
+        string kept = await ReadFirstIdAsync();
+        CopyData();
+        await ProduceAsync("lost 1", "lost 2");
+        string lost = await ReadFirstIdAsync();
+        string poll = await PollAsync();
+        await RestoreAsync();
+
+        foreach (string id in (string[])[lost, lost.Split('.')[0]])
+        {
+            await using EventStream events = await EventStream.OpenAsync(_http, Events, id);
+            ServerEvent gap = (await events.ReadAsync())!;
+            (gap.Kind, gap.Data).ShouldBe(("gap", """{"partition":0,"from":3,"to":1,"replaced":true}"""));
+            (await events.ReadAsync())!.Value.ShouldBe("new 1");
+        }
+        await using EventStream sound = await EventStream.OpenAsync(_http, Events, kept);
+        (await sound.ReadAsync())!.Value.ShouldBe("new 1");
+        await RefusedAsync(poll, HttpStatusCode.RequestedRangeNotSatisfiable, "Read again from offset 1.");
+    }
+
+    [Fact]
+    public async Task Positions_of_a_lost_history_are_noticed_although_the_new_one_has_their_epoch()
+    {
+        await ProduceAsync("kept");
+        await RestartAsync(CopyData);
+        await ProduceAsync("lost 1", "lost 2");
+        (string id, string poll, string raw, string tail) = (await ReadFirstIdAsync(), await PollAsync(), await PollRawAsync(), await TailAsync());
+        await RestoreAsync();
+        (await ReadFirstIdAsync()).ShouldStartWith(id.Replace("0:3:", "0:4:").Split('.')[0], customMessage: "The epoch repeats.");
+
+        string next;
+        await using (EventStream events = await EventStream.OpenAsync(_http, Events, id))
+        {
+            ServerEvent gap = (await events.ReadAsync())!;
+            (gap.Kind, gap.Data).ShouldBe(("gap", """{"partition":0,"from":3,"to":0,"replaced":true}"""));
+            (await events.ReadAsync())!.Value.ShouldBe("kept");
+            next = (await events.ReadAsync())!.Id;
+        }
+        await using EventStream resumed = await EventStream.OpenAsync(_http, Events, next);
+        (await resumed.ReadAsync())!.Value.ShouldBe("new 2");
+        await RefusedAsync(poll, HttpStatusCode.RequestedRangeNotSatisfiable, "from its start");
+        await RefusedAsync(raw, HttpStatusCode.RequestedRangeNotSatisfiable, "from its start");
+        await RefusedAsync(tail, HttpStatusCode.BadRequest, "restored");
+        (await _http.GetStringAsync($"{Records}?offset=3")).ShouldContain("new 3");
+    }
+
+    [Fact]
+    public async Task Positions_survive_restarts()
+    {
+        await ProduceAsync("before");
+        (string poll, string raw, string tail) = (await PollAsync(), await PollRawAsync(), await TailAsync());
+        await RestartAsync();
+        await ProduceAsync("after");
+
+        foreach (string next in (string[])[poll, raw, tail])
+        {
+            (await _http.GetStringAsync(next)).ShouldContain("after");
+        }
+        await RefusedAsync($"{Records}?offset=1&history=x", HttpStatusCode.BadRequest, "damaged");
+        await RefusedAsync($"{Records}?history=1", HttpStatusCode.BadRequest, "needs the");
+    }
+
+    [Theory]
+    [InlineData(OffsetReset.Latest)]
+    [InlineData(OffsetReset.Fail)]
+    public async Task Consumer_notices_a_lost_history_also_in_a_quiet_partition(OffsetReset reset)
+    {
+        (await _http.PatchAsJsonAsync("/v1/topics/t", new { partitions = 2 })).EnsureSuccessStatusCode();
+        await ProduceAsync("kept");
+        await RestartAsync(CopyData);
+        await ProduceAsync("lost 1", "lost 2");
+        await ProduceAsync(partition: 1, "lost in 1");
+        await using StreamHouseClient client = new(new StreamHouseClientOptions { Addresses = [_server.Grpc.ToString()] });
+        await using Consumer consumer = client.CreateConsumer(new ConsumerOptions { OffsetReset = reset });
+        consumer.Assign("t", ConsumerStart.At(3), [0]);
+        consumer.Seek("t", 1, ConsumerStart.At(0));
+        (await ReadAsync(consumer, 1)).ShouldBe([(1, 0)]);
+        consumer.Pause("t");
+        await RestoreAsync($"GrpcPort={_server.Grpc.Port}");
+        await ProduceAsync(partition: 1, "new in 1");
+
+        consumer.Resume("t");
+
+        if (reset == OffsetReset.Fail)
+        {
+            (await ReadAsync(consumer, 1).ShouldThrowAsync<StreamHouseException>()).Message.ShouldContain("restored");
+            return;
+        }
+        (await ReadAsync(consumer, 5)).ShouldBe([(0, 0), (0, 1), (0, 2), (0, 3), (1, 0)], ignoreOrder: true);
+    }
+
+    private static async Task<List<(int Partition, long Offset)>> ReadAsync(Consumer consumer, int count)
+    {
+        List<(int, long)> read = [];
+        using CancellationTokenSource limit = new(Eventually.Limit);
+        await using IAsyncEnumerator<ConsumedRecord> records = consumer.GetAsyncEnumerator(limit.Token);
+        while (read.Count < count && await records.MoveNextAsync())
+        {
+            read.Add((records.Current.Partition, records.Current.Offset));
+        }
+        return read;
+    }
+
+    private void CopyData()
+    {
         foreach (string file in Directory.GetFiles(Data, "*", SearchOption.AllDirectories))
         {
-            string target = Path.Combine(copy, Path.GetRelativePath(Data, file));
+            string target = Path.Combine(Copy, Path.GetRelativePath(Data, file));
             Directory.CreateDirectory(Path.GetDirectoryName(target)!);
             File.Copy(file, target);
         }
-        await StartAsync();
-        await ProduceAsync("lost 1", "lost 2");
-        string lost = await ReadFirstIdAsync();
-        await StopAsync();
-        Directory.Delete(Data, recursive: true);
-        Directory.Move(copy, Data);
-
-        // A backup of a running server has the epoch of its run, and the restored server begins the next one.
-        await StartAsync();
-        await StopAsync();
-        await StartAsync();
-        await ProduceAsync("new 1", "new 2", "new 3");
-        await using EventStream events = await EventStream.OpenAsync(_http, Events, lost);
-
-        ServerEvent gap = (await events.ReadAsync())!;
-        (gap.Kind, gap.Data).ShouldBe(("gap", """{"partition":0,"from":3,"to":1,"replaced":true}"""));
-        (await events.ReadAsync())!.Value.ShouldBe("new 1");
     }
 
-    private async Task StartAsync()
+    // The new history passes the offsets of the lost one.
+    private async Task RestoreAsync(params string[] settings)
     {
-        _server = await TestSite.Quiet.In(Data).StartEmbeddedAsync();
+        await StopAsync();
+        Directory.Delete(Data, recursive: true);
+        Directory.Move(Copy, Data);
+        await StartAsync(settings);
+        await ProduceAsync("new 1", "new 2", "new 3");
+    }
+
+    private async Task RestartAsync(Action? whileStopped = null)
+    {
+        await StopAsync();
+        whileStopped?.Invoke();
+        await StartAsync();
+    }
+
+    // These three return the request that continues at the end of the log.
+    private async Task<string> PollAsync()
+    {
+        JsonNode page = (await _http.GetFromJsonAsync<JsonNode>(Records))!;
+        return $"{Records}?offset={page["nextOffset"]}&topicId={page["topicId"]}&history={page["history"]}";
+    }
+
+    private async Task<string> PollRawAsync()
+    {
+        using HttpRequestMessage request = new(HttpMethod.Get, $"{Records}?from=latest") { Headers = { { "Accept", "application/octet-stream" } } };
+        using HttpResponseMessage none = await _http.SendAsync(request);
+        return $"{Records}?offset={none.Headers.GetValues("Streamhouse-Next-Offset").Single()}&history={none.Headers.GetValues("Streamhouse-History").Single()}";
+    }
+
+    private async Task<string> TailAsync() => $"{Tail}&cursor={(await _http.GetFromJsonAsync<JsonNode>(Tail))!["cursor"]}";
+
+    private async Task RefusedAsync(string path, HttpStatusCode status, string words)
+    {
+        using HttpResponseMessage answer = await _http.GetAsync(path);
+        (await answer.Content.ReadAsStringAsync()).ShouldContain(words);
+        answer.StatusCode.ShouldBe(status);
+    }
+
+    private async Task StartAsync(params string[] settings)
+    {
+        _server = await TestSite.Quiet.With(settings).In(Data).StartEmbeddedAsync();
         _http = new HttpClient { BaseAddress = _server.Http };
     }
 
@@ -101,8 +234,10 @@ public sealed class EventHistoryTests : IAsyncLifetime
 
     private async Task CreateAsync() => (await _http.PostAsJsonAsync("/v1/topics", new { name = "t", partitions = 1 })).EnsureSuccessStatusCode();
 
-    private async Task ProduceAsync(params string[] values) =>
-        (await _http.PostAsJsonAsync("/v1/topics/t/records", new { records = values.Select(value => new { value }) })).EnsureSuccessStatusCode();
+    private Task ProduceAsync(params string[] values) => ProduceAsync(partition: 0, values);
+
+    private async Task ProduceAsync(int partition, params string[] values) =>
+        (await _http.PostAsJsonAsync("/v1/topics/t/records", new { records = values.Select(value => new { value, partition }) })).EnsureSuccessStatusCode();
 
     private async Task<string> ReadFirstIdAsync()
     {

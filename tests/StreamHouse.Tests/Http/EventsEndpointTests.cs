@@ -50,6 +50,21 @@ public sealed class EventsEndpointTests : HttpApiTest
     }
 
     [Fact]
+    public async Task Ids_are_plain_until_the_last_server_is_upgraded()
+    {
+        await Server.CreateTopicAsync("t", 2);
+        Broker.HasOlderServers = true;
+        await using EventStream events = await EventStream.OpenAsync(Server, "/v1/topics/t/events");
+        await ProduceAsync(1, "during the upgrade");
+        (await events.ReadAsync())!.Id.ShouldBe("0:0,1:1");
+
+        Broker.HasOlderServers = false;
+        await ProduceAsync(1, "after it");
+
+        (await events.ReadAsync())!.Id.ShouldStartWith("0:0:0,1:2:0@");
+    }
+
+    [Fact]
     public async Task A_partition_added_while_the_client_was_away_is_read_from_its_start()
     {
         await Server.CreateTopicAsync("t", 1);
@@ -160,6 +175,7 @@ public sealed class EventsEndpointTests : HttpApiTest
     [InlineData("partitions=0", "abc", HttpStatusCode.BadRequest, BrokerErrorCode.InvalidRequest, "'Last-Event-ID'")]
     [InlineData("partitions=0", "0:-2", HttpStatusCode.BadRequest, BrokerErrorCode.InvalidRequest, "'Last-Event-ID'")]
     [InlineData("partitions=0", "0:1:1@x", HttpStatusCode.BadRequest, BrokerErrorCode.InvalidRequest, "'Last-Event-ID'")]
+    [InlineData("partitions=0", "0:1:1@00000000000000000000000000000001.x", HttpStatusCode.BadRequest, BrokerErrorCode.InvalidRequest, "'Last-Event-ID'")]
     [InlineData("partitions=0", "0:1,0:2", HttpStatusCode.BadRequest, BrokerErrorCode.InvalidRequest, "'Last-Event-ID'")]
     [InlineData("partitions=0&from=now", null, HttpStatusCode.BadRequest, BrokerErrorCode.InvalidRequest, "'from'")]
     [InlineData("partitions=0&encoding=hex", null, HttpStatusCode.BadRequest, BrokerErrorCode.InvalidRequest, "'encoding'")]

@@ -23,7 +23,7 @@ namespace StreamHouse.Tests.Http;
 /// A broker that keeps everything in memory. It lets tests check the HTTP API alone, including errors that a healthy engine never returns.
 /// Its fetches can return batches in small pieces, as the interface allows.
 /// </summary>
-internal sealed class MemoryBroker : IBroker, ITopicCatalog, ITopicAdmin, IPartitions, ICluster, IServerInfo
+internal sealed class MemoryBroker : IBroker, ITopicCatalog, ITopicAdmin, IPartitions, IHistoryMarks, ICluster, IServerInfo
 {
     private readonly ConcurrentDictionary<string, TopicDescription> _topics = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<TopicPartition, MemoryLog> _logs = new();
@@ -79,6 +79,8 @@ internal sealed class MemoryBroker : IBroker, ITopicCatalog, ITopicAdmin, IParti
     public ServerLimits Limits => new BrokerOptions().Limits;
 
     public IClusterView? View => null;
+
+    public bool HasOlderServers { get; set; }
 
     public IZoneTraffic Zones { get; } = new ZoneTraffic("", new BrokerMetrics());
 
@@ -254,6 +256,12 @@ internal sealed class MemoryBroker : IBroker, ITopicCatalog, ITopicAdmin, IParti
         new([], [], [.. partitions.Select(_ => Array.Empty<long>())]);
 
     public PartitionStatus Describe(TopicPartition partition) => Describe(partition.Topic)[partition.Partition];
+
+    public IHistoryMarks Marks => this;
+
+    public ValueTask<string?> MarkAsync(IReadOnlyList<(TopicPartition Partition, long Epoch)> seen, string? known, CancellationToken ct) => new("1:a-1:1");
+
+    public ValueTask<bool> IsLostAsync(string mark, CancellationToken ct) => new(false);
 
     public Task<EpochEnd> FindEpochEndAsync(TopicPartition partition, long epoch, CancellationToken ct) =>
         Task.FromResult(new EpochEnd(0, _logs[partition].End));

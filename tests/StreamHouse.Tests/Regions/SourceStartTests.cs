@@ -30,6 +30,31 @@ public sealed class SourceStartTests : MirrorRig
         Rig.Status(Topic).LogEndOffset.ShouldBe(end);
     }
 
+    // The source's leader moves at version 9, without a start. A snapshot of the running servers from before that has all starts.
+    [Theory]
+    [InlineData("1:a-2,2:b-8", MirrorState.Diverged, 11)]
+    [InlineData("1:a-2,2:b,3:c-9", MirrorState.Diverged, 11)]
+    [InlineData("1:a-2,2:b-10", MirrorState.Copying, 12)]
+    public async Task Mirror_stops_if_its_compacted_source_has_lost_an_epoch_of_the_start_that_it_knows(string starts, MirrorState state, long end)
+    {
+        Set(("cleanup.policy", "compact"), (LinkFacts.Starts, "1:a-2"), (LinkFacts.StartsVersion, "5"));
+        await CreateAsync();
+        await Rig.RestartAsync(() => Task.Run(() =>
+        {
+            Set(("cleanup.policy", "compact"), (LinkFacts.Starts, "1:a-2"), (LinkFacts.StartsVersion, "9"));
+            Show(0, 11);
+        }));
+        await UntilAsync(m => m.Partitions[0].Offset == 11);
+
+        await Rig.RestartAsync(() => Task.Run(() =>
+        {
+            Set(("cleanup.policy", "compact"), (LinkFacts.Starts, starts), (LinkFacts.StartsVersion, "12"));
+            Source.Show(0, 12, At(11));
+        }));
+
+        await UntilAsync(m => m.State == state && Rig.Status(Topic).LogEndOffset == end);
+    }
+
     [Theory]
     [InlineData(true, (int)SealStep.TakeOver, 0)]
     [InlineData(false, (int)SealStep.TakeOver, 2)]
@@ -72,13 +97,14 @@ public sealed class SourceStartTests : MirrorRig
         await Rig.RestartAsync();
 
         (await Mirrors.ReadFactsAsync(Topic, isForLink: true, Ct))[LinkFacts.Starts].ShouldStartWith($"{before},3:");
+        long.Parse((await Mirrors.ReadFactsAsync(Topic, isForLink: true, Ct))[LinkFacts.StartsVersion]).ShouldBeGreaterThan(1);
         (await Mirrors.ReadFactsAsync(Topic, isForLink: false, Ct)).ShouldBeEmpty();
     }
 
     [Fact]
     public void Full_chain_drops_its_oldest_start_and_ignores_nonsense()
     {
-        string chain = Enumerable.Range(0, ServerStarts.Length + 1).Aggregate("x,-1:y,:", (last, _) => ServerStarts.Extend(last, Guid.Empty));
+        string chain = Enumerable.Range(0, ServerStarts.Length + 1).Aggregate("x,-1:y,:", (last, _) => ServerStarts.Extend(last, Guid.Empty, 1));
 
         chain.Split(',').Length.ShouldBe(ServerStarts.Length);
         chain.ShouldStartWith("2:");

@@ -30,6 +30,9 @@ internal sealed record LinkServices(
     /// <summary>Whether all servers have version 0.6 or later. An older one refuses the newer fields and arguments of mirrors.</summary>
     public Func<bool> IsUpgraded { get; init; } = static () => true;
 
+    /// <summary>Whether all servers can check a mark in <see cref="StoredMirror.SourceStart"/>.</summary>
+    public Func<bool> KnowsMarks { get; init; } = static () => true;
+
     /// <summary>Whether all servers serve queues.</summary>
     public Func<bool> KnowsQueues { get; init; } = static () => true;
 

@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Mirroring.Following;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
@@ -24,9 +25,10 @@ internal static class TopicFacts
             facts[LinkFacts.FinalOffsets] = FactText.Of(final.OrderBy(end => end.Key).Select(long[] (end) => [end.Key, end.Value]));
             facts[LinkFacts.FinalPartitions] = FactText.Of(topic.Partitions);
         }
-        if (isForLink && await ReadStartsAsync(services, topic, ct) is { } starts)
+        if (isForLink && await ReadSettingsAsync(services, topic, ct) is { } settings && settings.TryGetValue(ServerStarts.Name, out string? starts))
         {
             facts[LinkFacts.Starts] = starts;
+            facts[LinkFacts.StartsVersion] = settings.GetValueOrDefault(ServerStarts.VersionName, "0");
         }
         if (topic.Config.Merge == MergeKind.None && services.Book.IsRead && services.Book.FindMirror(topic.Id) is null)
         {
@@ -55,7 +57,7 @@ internal static class TopicFacts
             {
                 facts[LinkFacts.PromotedOffsets] = FactText.Of(promoted.Select(long[] (p) => [p.Partition.Partition, p.Offset, p.SourceEpoch]));
                 facts[LinkFacts.PromotedAt] = FactText.Of(at.ToUnixTimeMilliseconds());
-                if (isForLink && mirror.SourceStart is { } start)
+                if (isForLink && ServerStarts.StartOf(mirror.SourceStart) is { } start)
                 {
                     facts[LinkFacts.PromotedStart] = start;
                 }
@@ -64,15 +66,15 @@ internal static class TopicFacts
         return facts;
     }
 
-    private static async Task<string?> ReadStartsAsync(LinkServices services, TopicDescription topic, CancellationToken ct)
+    private static async Task<IReadOnlyDictionary<string, string>?> ReadSettingsAsync(LinkServices services, TopicDescription topic, CancellationToken ct)
     {
         try
         {
-            return await services.ReadStartsAsync(ct);
+            return await services.Metadata.ReadSettingsAsync(ct);
         }
         catch (IOException) when (!topic.Config.CleanupPolicy.HasFlag(CleanupPolicy.Compact))
         {
-            // Only the mirror of a compacted topic has to wait for them.
+            // Only the mirror of a compacted topic has to wait for the starts.
             return null;
         }
     }

@@ -24,7 +24,7 @@ internal sealed record OffsetSnapshot(
     /// <summary>The names in <see cref="StoredMirror.PassedTopics"/> that need no warning any more.</summary>
     public string[] Mended { get; init; } = [];
 
-    /// <summary>Each mirror's <see cref="StoredMirror.SourceStart"/> before the offsets were read.</summary>
+    /// <summary>The start in each mirror's <see cref="StoredMirror.SourceStart"/> before the offsets were read.</summary>
     public Dictionary<TopicId, string?> SourceStarts { get; init; } = [];
 
     /// <summary>The settings of the queues among the offsets.</summary>
@@ -96,7 +96,7 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
     {
         List<StoredMirror> targets =
             [.. (await DescribeAsync([.. All], ct)).Where(Counts).Select(m => m.Mirror).Where(m => m.Groups.Length > 0 && isTarget(m))];
-        Dictionary<TopicId, string?> starts = All.ToDictionary(m => m.Topic, m => m.SourceStart);
+        Dictionary<TopicId, string?> starts = All.ToDictionary(m => m.Topic, m => ServerStarts.StartOf(m.SourceStart));
         SourceGroups groups = await SourceGroups.ReadAsync(services, remote, targets, ct);
         if (groups.Offsets.Count == 0)
         {
@@ -157,8 +157,8 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
         List<StoredMirror?> rows = lacking.ConvertAll(services.Book.FindMirror);
         return (lacking, !rows.TrueForAll(IsRunning) || !(await DescribeAsync(rows!, ct)).TrueForAll(IsAwaited));
 
-        bool HasNewStart(TopicId mirror) =>
-            snapshot.SourceStarts.TryGetValue(mirror, out string? start) && start != services.Book.FindMirror(mirror)?.SourceStart;
+        bool HasNewStart(TopicId mirror) => snapshot.SourceStarts.TryGetValue(mirror, out string? start)
+            && start != ServerStarts.StartOf(services.Book.FindMirror(mirror)?.SourceStart);
     }
 
     private static bool IsRunning(StoredMirror? mirror) => mirror is { IsPaused: false, Divergence: null, Phase: not MirrorPhase.Promoted };

@@ -21,10 +21,11 @@ internal static class SourceStarts
     /// <param name="services">What all links share.</param>
     /// <param name="before">The row as it was before the settings were read. A later row may know a start that they lack.</param>
     /// <param name="settings">The source's settings and facts.</param>
+    /// <param name="beginsEpoch">Whether records of a new epoch may follow. A compacted mirror then needs a mark from after that epoch began.</param>
     /// <param name="ct">Cancels the call.</param>
     /// <returns>Whether the mirror may copy the records of that start.</returns>
     public static async Task<bool> FollowAsync(
-        LinkServices services, StoredMirror before, IReadOnlyDictionary<string, string>? settings, CancellationToken ct)
+        LinkServices services, StoredMirror before, IReadOnlyDictionary<string, string>? settings, bool beginsEpoch, CancellationToken ct)
     {
         string? chain = settings?.GetValueOrDefault(LinkFacts.Starts);
         if (FindLast(services, settings) is not { } last)
@@ -32,8 +33,10 @@ internal static class SourceStarts
             return true;
         }
         bool isCompacted = IsCompacted(services, before, settings);
+        string? mark = isCompacted && services.KnowsMarks() ? ServerStarts.FindMark(chain, settings!.GetValueOrDefault(LinkFacts.StartsVersion)) : last;
         await services.Book.ChangeMirrorAsync(before.Topic, Follow, ct);
-        return services.Book.FindMirror(before.Topic) is { Divergence: null } after && after.SourceStart == last;
+        return services.Book.FindMirror(before.Topic) is { Divergence: null, SourceStart: var stored }
+            && ServerStarts.StartOf(stored) == last && ServerStarts.Later(stored, mark) == stored;
 
         StoredMirror Follow(StoredMirror row)
         {
@@ -42,8 +45,15 @@ internal static class SourceStarts
             {
                 return row;
             }
-            bool mayHideLoss = isCompacted && ServerStarts.Contradicts(chain, row.SourceStart);
-            return mayHideLoss ? row with { Divergence = Divergence } : row with { SourceStart = last };
+            if (isCompacted && ServerStarts.Contradicts(chain, row.SourceStart))
+            {
+                return row with { Divergence = Divergence };
+            }
+
+            // Many changes raise the source's version. The row follows it only for a new epoch.
+            return ServerStarts.StartOf(row.SourceStart) != last ? row with { SourceStart = mark }
+                : beginsEpoch || row.SourceStart == last ? row with { SourceStart = ServerStarts.Later(row.SourceStart, mark) }
+                : row;
         }
     }
 
@@ -76,7 +86,7 @@ internal static class SourceStarts
 
             // After a pause or an outage, the records would arrive before the steward has read their masks.
             await services.FollowMasksAsync(services.Catalog.Find(before.Topic)?.Name, before.Link, settings, ct);
-            return await FollowAsync(services, before, settings, ct);
+            return await FollowAsync(services, before, settings, beginsEpoch: true, ct);
         }
         catch (IOException) when (!IsCompacted(services, before, settings: null))
         {

@@ -150,7 +150,7 @@ internal sealed class SourceSync(
             return row => isFinal ? row with { Divergence = other } : row;
         }
         IReadOnlyDictionary<string, string>? settings = answer.Require();
-        await SourceStarts.FollowAsync(services, mirror, settings, ct);
+        await SourceStarts.FollowAsync(services, mirror, settings, beginsEpoch: false, ct);
         await services.FollowMasksAsync(services.Catalog.Find(mirror.Topic)?.Name, link, settings, ct);
 
         // The splits come first. A group could read a child too early if the mirror had it as an ordinary partition.

@@ -1,5 +1,7 @@
 using System.Buffers.Text;
+using System.Text;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Services.Reading;
 
 namespace StreamHouse.Services.Browsing.Scanning;
 
@@ -17,8 +19,12 @@ internal sealed record SearchCursor(int Skipped, IReadOnlyList<OffsetRange> Rang
     /// <summary>The most partitions that a search reads side by side. Their cursor still fits into a URL.</summary>
     public const int PartitionsMax = 256;
 
-    private const byte Version = 1;
+    private const byte PlainVersion = 1;
+    private const byte HistoryVersion = 2;
     private const long OffsetMax = long.MaxValue / PartitionsMax;
+
+    /// <summary>The history of the ranges. Null without ranges, and in a cursor that a server before 0.7 can read.</summary>
+    public CursorHistory? History { get; init; }
 
     /// <exception cref="FormatException">The text is not a cursor of this topic.</exception>
     public static SearchCursor Parse(string text, TopicId topic)
@@ -30,16 +36,22 @@ internal sealed record SearchCursor(int Skipped, IReadOnlyList<OffsetRange> Rang
         try
         {
             using BinaryReader reader = new(new MemoryStream(Base64Url.DecodeFromChars(text)));
-            bool isOwn = reader.ReadByte() == Version && new Guid(reader.ReadBytes(16)) == topic.Value;
+            byte version = reader.ReadByte();
+            bool isOwn = version is PlainVersion or HistoryVersion && new Guid(reader.ReadBytes(16)) == topic.Value;
             int skipped = reader.Read7BitEncodedInt();
+            string mark = version == HistoryVersion ? Encoding.ASCII.GetString(reader.ReadBytes(reader.ReadByte())) : "";
+            List<long> epochs = [];
             List<OffsetRange> ranges = [];
             while (reader.BaseStream.Position < reader.BaseStream.Length && ranges.Count <= PartitionsMax)
             {
                 long from = reader.Read7BitEncodedInt64();
                 ranges.Add(new OffsetRange(from, from + reader.Read7BitEncodedInt64()));
+                epochs.Add(version == HistoryVersion ? reader.Read7BitEncodedInt64() - 1 : -1);
             }
+            isOwn &= mark.Length == 0 || ReadHistory.IsMark(mark);
+            CursorHistory? history = version == HistoryVersion ? new(mark.Length == 0 ? null : mark, epochs) : null;
             return isOwn && skipped >= 0 && ranges.Count <= PartitionsMax && ranges.All(r => r.From >= 0 && r.From <= r.To && r.To < OffsetMax)
-                ? new SearchCursor(skipped, ranges) : throw new FormatException();
+                ? new SearchCursor(skipped, ranges) { History = history } : throw new FormatException();
         }
         catch (Exception e) when (e is FormatException or IOException or ArgumentException)
         {
@@ -51,13 +63,23 @@ internal sealed record SearchCursor(int Skipped, IReadOnlyList<OffsetRange> Rang
     {
         using MemoryStream bytes = new();
         using BinaryWriter writer = new(bytes);
-        writer.Write(Version);
+        writer.Write(History is null ? PlainVersion : HistoryVersion);
         writer.Write(topic.Value.ToByteArray());
         writer.Write7BitEncodedInt(Skipped);
-        foreach (OffsetRange range in Ranges)
+        if (History is not null)
         {
-            writer.Write7BitEncodedInt64(range.From);
-            writer.Write7BitEncodedInt64(range.Count);
+            byte[] mark = Encoding.ASCII.GetBytes(History.Mark ?? "");
+            writer.Write(checked((byte)mark.Length));
+            writer.Write(mark);
+        }
+        for (int i = 0; i < Ranges.Count; i++)
+        {
+            writer.Write7BitEncodedInt64(Ranges[i].From);
+            writer.Write7BitEncodedInt64(Ranges[i].Count);
+            if (History is not null)
+            {
+                writer.Write7BitEncodedInt64(History.Epochs[i] + 1);
+            }
         }
         return Base64Url.EncodeToString(bytes.ToArray());
     }

@@ -1,0 +1,126 @@
+using StreamHouse.Broker.Metadata;
+using StreamHouse.Contracts;
+using StreamHouse.Contracts.Partitions;
+using StreamHouse.Contracts.Topics;
+
+namespace StreamHouse.Broker.Reading;
+
+/// <summary>Hands out and checks the marks of <see cref="ServerStarts"/>. Thread-safe.</summary>
+/// <remarks>An epoch keeps its first mark. So a copy that has the epoch mostly has the mark too, and the epoch's end says exactly what it has lost.</remarks>
+internal sealed class HistoryMarks(ISettingStore store, TimeProvider clock) : IHistoryMarks
+{
+    /// <summary>The most partitions whose marks it remembers.</summary>
+    private const int PartitionsMax = 65_536;
+
+    // Records can be read without the metadata, so a reader hardly waits for a mark.
+    private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(5);
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<TopicPartition, (long Epoch, Read Read)> _reads = [];
+    private volatile Chain _chain = new(null);
+
+    public async ValueTask<string?> MarkAsync(IReadOnlyList<(TopicPartition Partition, long Epoch)> seen, string? known, CancellationToken ct)
+    {
+        foreach (Read read in FindReads(seen))
+        {
+            TimeSpan left = WaitMax - clock.GetElapsedTime(read.Began);
+            try
+            {
+                known = read.Mark.Task.IsCompleted || left > TimeSpan.Zero
+                    ? ServerStarts.Later(known, await read.Mark.Task.WaitAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, clock, ct))
+                    : known;
+            }
+            catch (TimeoutException)
+            {
+                // A later call gets the mark.
+            }
+        }
+        return known;
+    }
+
+    // A restore ends this process. So a chain that it has read stays true, and has the first start after any restore.
+    public async ValueTask<bool> IsLostAsync(string mark, CancellationToken ct)
+    {
+        Chain chain = _chain;
+        if (chain.LastSound == mark)
+        {
+            return false;
+        }
+        if (!ServerStarts.HasStartOf(chain.Starts, mark))
+        {
+            _chain = chain = new Chain((await ReadSettingsAsync(ct)).GetValueOrDefault(ServerStarts.Name));
+        }
+        bool isLost = ServerStarts.Contradicts(chain.Starts, mark);
+        chain.LastSound = isLost ? null : mark;
+        return isLost;
+    }
+
+    private List<Read> FindReads(IReadOnlyList<(TopicPartition Partition, long Epoch)> seen)
+    {
+        List<Read> reads = [];
+        Read? added = null;
+        lock (_gate)
+        {
+            if (_reads.Count + seen.Count > PartitionsMax)
+            {
+                _reads.Clear();
+            }
+            foreach ((TopicPartition partition, long epoch) in seen)
+            {
+                if (!_reads.TryGetValue(partition, out (long Epoch, Read Read) last) || last.Epoch < epoch || MustRepeat(last.Read))
+                {
+                    _reads[partition] = last = (epoch, added ??= new Read(clock.GetTimestamp()));
+                }
+                if (!reads.Contains(last.Read))
+                {
+                    reads.Add(last.Read);
+                }
+            }
+        }
+        _ = added is null ? Task.CompletedTask : RunAsync(added);
+        return reads;
+    }
+
+    private bool MustRepeat(Read read) => read.HasFailed && clock.GetElapsedTime(read.Began) >= RetryPause;
+
+    private async Task RunAsync(Read read)
+    {
+        string? mark = null;
+        try
+        {
+            IReadOnlyDictionary<string, string> settings = await ReadSettingsAsync(CancellationToken.None);
+            _chain = new Chain(settings.GetValueOrDefault(ServerStarts.Name));
+            mark = ServerStarts.FindMark(settings.GetValueOrDefault(ServerStarts.Name), settings.GetValueOrDefault(ServerStarts.VersionName));
+        }
+        catch (Exception e) when (e is BrokerException or ObjectDisposedException)
+        {
+            // The readers go on with the marks that they have.
+        }
+        finally
+        {
+            read.HasFailed = mark is null;
+            read.Mark.SetResult(mark);
+        }
+    }
+
+    private Task<IReadOnlyDictionary<string, string>> ReadSettingsAsync(CancellationToken ct) =>
+        StorageFaults.TranslateAsync(() => store.ReadSettingsAsync(ct));
+
+    private sealed class Read(long began)
+    {
+        public long Began => began;
+
+        public TaskCompletionSource<string?> Mark { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public bool HasFailed { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+    }
+
+    private sealed class Chain(string? starts)
+    {
+        public string? Starts => starts;
+
+        /// <summary>The last mark that has passed. Most polls repeat it.</summary>
+        public string? LastSound { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+    }
+}
