@@ -172,7 +172,8 @@ public sealed class EventHistoryTests : IAsyncLifetime
 
     private void CopyData()
     {
-        foreach (string file in Directory.GetFiles(Data, "*", SearchOption.AllDirectories))
+        string[] files = Directory.GetFiles(Data, "*", SearchOption.AllDirectories);
+        foreach (string file in files.Where(static file => Path.GetExtension(file) is not (".lock" or ".spare")))
         {
             string target = Path.Combine(Copy, Path.GetRelativePath(Data, file));
             Directory.CreateDirectory(Path.GetDirectoryName(target)!);
@@ -208,7 +209,9 @@ public sealed class EventHistoryTests : IAsyncLifetime
     {
         using HttpRequestMessage request = new(HttpMethod.Get, $"{Records}?from=latest") { Headers = { { "Accept", "application/octet-stream" } } };
         using HttpResponseMessage none = await _http.SendAsync(request);
-        return $"{Records}?offset={none.Headers.GetValues("Streamhouse-Next-Offset").Single()}&history={none.Headers.GetValues("Streamhouse-History").Single()}";
+        return $"{Records}?offset={Header("Next-Offset")}&history={Header("History")}";
+
+        string Header(string name) => none.Headers.GetValues($"Streamhouse-{name}").Single();
     }
 
     private async Task<string> TailAsync() => $"{Tail}&cursor={(await _http.GetFromJsonAsync<JsonNode>(Tail))!["cursor"]}";
