@@ -39,7 +39,7 @@ internal static class KafkaFrontEnd
     {
         ILogger log = logs.CreateLogger("StreamHouse.Kafka");
         KafkaMetrics kafkaMetrics = new(metrics, clock);
-        KafkaHandlers handlers = new(kafkaMetrics, log);
+        KafkaHandlers handlers = new(kafkaMetrics, log) { ElementsMax = options.WholeRequestBytesMax / RequestFrame.ElementBytes };
         BrokerDirectory directory = new(broker.Cluster, options, joining);
         handlers.Add(ApiKey.Produce, new ProduceApi(broker, directory, metrics, kafkaMetrics, clock));
         fetchMemory ??= new FetchMemory(options.FetchesBytesMax, clock);

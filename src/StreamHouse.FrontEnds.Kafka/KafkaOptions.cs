@@ -17,6 +17,8 @@ public enum KafkaLeaders
 /// <summary>Limits and advertised addresses of the Kafka listeners.</summary>
 internal sealed record KafkaOptions : TlsSettings, IValidatableObject
 {
+    internal const int WholeBytesUsual = 100 << 20;
+
     /// <summary>
     /// Listeners in addition to <c>internal</c> (at <c>Bind</c> and <c>KafkaPort</c>), as a comma-separated list of <c>name://address:port</c>.
     /// </summary>
@@ -60,6 +62,14 @@ internal sealed record KafkaOptions : TlsSettings, IValidatableObject
     /// <summary>Maximum size of a request in bytes. A larger one closes its connection.</summary>
     [Range(64 * 1024, (128 << 20) - 4)]
     public int RequestBytesMax { get; init; } = 100 << 20;
+
+    /// <summary>
+    /// Maximum size of a request that the server keeps whole, in bytes. Of a larger Produce it stores the batches that fit, and the client must send the
+    /// others again. Other requests may have a quarter of this size. At 100 MiB, only <see cref="RequestBytesMax"/> limits the size.
+    /// A request may list one topic, partition or name for each 256 bytes of this.
+    /// </summary>
+    [Range(1 << 20, WholeBytesUsual)]
+    public int WholeRequestBytesMax { get; init; } = WholeBytesUsual;
 
     /// <summary>
     /// Maximum size of all requests that are in progress or arriving, in bytes. At the limit connections wait, except for one request at a time.

@@ -28,6 +28,9 @@ public ref struct KafkaReader
         _objectsMax = objectsMax;
     }
 
+    /// <summary>What the message about too many elements adds.</summary>
+    public string? LimitAdvice { get; init; }
+
     /// <summary>Bytes read so far.</summary>
     public readonly int Position => _position;
 
@@ -185,7 +188,7 @@ public ref struct KafkaReader
     {
         if (_objectsMax > 0 && (_objects += count) > _objectsMax)
         {
-            throw new KafkaFormatException($"The arrays have more than {_objectsMax} elements.");
+            throw new KafkaFormatException($"The arrays have more than {_objectsMax} elements. {LimitAdvice}".TrimEnd());
         }
     }
 

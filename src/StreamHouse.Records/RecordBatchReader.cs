@@ -25,6 +25,9 @@ public sealed class RecordBatchReader : IDisposable
         _decompressor = new Decompressor(decompressedBytesMax, zstd, turns);
     }
 
+    /// <summary>Whether other readers wait until this one is cleared, or opens a batch.</summary>
+    internal bool IsInTheWay => _decompressor.IsInTheWay;
+
     /// <summary>
     /// Opens exactly one batch. Its header has been validated before, here or where the batch came from. Malformed records cause an error, here
     /// or from the record reader, and nothing worse.

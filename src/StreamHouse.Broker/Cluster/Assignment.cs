@@ -79,6 +79,30 @@ internal sealed class Assignment
         return moved;
     }
 
+    /// <summary>Removes the partitions of whole topics, without a walk over all. None of them may be pinned.</summary>
+    /// <returns>The other partitions that have another process now.</returns>
+    public HashSet<TopicPartition> Remove(ClusterView view, HashSet<TopicPartition> deleted)
+    {
+        HashSet<TopicPartition> moved = [];
+        foreach (Seating seating in _seatings.Values.OfType<Seating>())
+        {
+            seating.Remove(deleted, (partition, seated) =>
+            {
+                ClusterNode node = FindBalanced(view, partition, seating.Nodes) ?? seated;
+                if (Leased[partition].Incarnation != node.Incarnation)
+                {
+                    moved.Add(partition);
+                }
+                Leased[partition] = node;
+            });
+        }
+        foreach (TopicPartition partition in deleted)
+        {
+            Leased.Remove(partition);
+        }
+        return moved;
+    }
+
     /// <summary>Whether most other processes of the agent group have had no connection to a process for a whole time-to-live.</summary>
     public static bool IsCutOff(ClusterView view, ClusterNode node)
     {

@@ -44,7 +44,7 @@ internal sealed class AssignmentHistory(TimeProvider clock)
     /// <summary>Records a view with its <see cref="Assignment.ComputeLeased"/>. Ignores a view that is not newer than the last one.</summary>
     /// <param name="view">The view.</param>
     /// <param name="assigned">Its assignment.</param>
-    /// <param name="moves">The partitions that new topics have displaced since an earlier view, if the caller knows them.</param>
+    /// <param name="moves">The partitions that new or deleted topics have displaced since an earlier view, if the caller knows them.</param>
     public void Observe(
         ClusterView view, Dictionary<TopicPartition, ClusterNode> assigned, (ClusterView Since, HashSet<TopicPartition> Partitions)? moves = null)
     {
@@ -59,7 +59,11 @@ internal sealed class AssignmentHistory(TimeProvider clock)
             ImmutableDictionary<TopicPartition, AssignmentMark>.Builder marks = before.Marks.ToBuilder();
             List<Lease> newlyLed = [];
             List<Lease>? changed = view.RowsChangedSince(before.View);
-            if (changed?.Exists(row => row.Replicas is null && before.View.FindLease(row.Partition) is null) == true)
+            TopicPartition[] deleted = [.. view.RowsDeletedSince(before.View.Step)?.Select(row => row.Partition) ?? []];
+            marks.RemoveRange(deleted);
+            if (changed is not null
+                && (changed.Exists(row => row.Replicas is null && before.View.FindLease(row.Partition) is null)
+                    || deleted.Any(partition => before.View.FindLease(partition) is { Replicas: null })))
             {
                 changed = moves?.Since == before.View ? [.. changed.Union(moves.Value.Partitions.Select(view.FindLease).OfType<Lease>())] : null;
             }

@@ -104,8 +104,8 @@ public sealed class ClusterView : IClusterView
             return this;
         }
         HashSet<TopicId> deleted = [.. changes.DeletedTopics.Where(Topics.ContainsKey)];
-        ImmutableDictionary<TopicPartition, Lease> leases = deleted.Count == 0
-            ? _leases : _leases.RemoveRange(_leases.Keys.Where(p => deleted.Contains(p.Topic)));
+        List<Lease> gone = [.. deleted.SelectMany(RowsOf)];
+        ImmutableDictionary<TopicPartition, Lease> leases = _leases.RemoveRange(gone.Select(static row => row.Partition));
         ClusterSettings settings = changes.Settings is { } stored ? ClusterSettings.Read(stored)
             : changes.ChangedSettings is { } changed ? Settings.With(changed) : Settings;
         return new ClusterView(
@@ -113,27 +113,37 @@ public sealed class ClusterView : IClusterView
             leases.SetItems(changes.Leases.Select(l => KeyValuePair.Create(l.Partition, l))),
             settings, changes.Holders ?? [])
         {
-            Step = settings.BalancesLoad == Settings.BalancesLoad && KeepsAssignment(changes, changes.Nodes) ? Step.Next(changes) : new(),
+            Step = settings.BalancesLoad == Settings.BalancesLoad && KeepsAssignment(changes, changes.Nodes) && gone.TrueForAll(IsPlain)
+                ? Step.Next(changes, gone) : new(),
         };
     }
 
     /// <summary>
     /// Lists the rows whose leaders or replicas differ from an earlier view, and those of new topics and new quorum partitions. Null if servers or
-    /// pins may differ too, if a topic was deleted, or if there are other new partitions.
+    /// pins may differ too, or if there are other new partitions. Deleted rows are in <see cref="RowsDeletedSince"/>.
     /// </summary>
     internal List<Lease>? RowsChangedSince(ClusterView before) => RowsChangedSince(before.Step);
 
     /// <inheritdoc cref="RowsChangedSince(ClusterView)"/>
     internal List<Lease>? RowsChangedSince(ViewStep before) =>
-        Step.Since(before, static step => step.Partitions)?.Select(partition => _leases[partition]).ToList();
+        RowsDeletedSince(before) is null ? null : [.. Step.Since(before, static step => step.Partitions)!.Select(FindLease).OfType<Lease>()];
+
+    /// <summary>Lists the rows of the topics that were deleted since an earlier view. Null whenever <see cref="RowsChangedSince(ViewStep)"/> is.</summary>
+    internal HashSet<DeletedRow>? RowsDeletedSince(ViewStep before) =>
+        Step.Since(before, static step => step.Deleted) is { } rows && !rows.Any(row => Topics.ContainsKey(row.Partition.Topic)) ? rows : null;
 
     /// <summary>Lists the topics that are new or changed since an earlier view. Null whenever <see cref="RowsChangedSince(ClusterView)"/> is.</summary>
-    internal List<TopicDescription>? TopicsChangedSince(ClusterView before) =>
-        Step.Since(before.Step, static step => step.Topics)?.Select(topic => Topics[topic]).ToList();
+    internal List<TopicDescription>? TopicsChangedSince(ClusterView before) => RowsDeletedSince(before.Step) is null ? null
+        : [.. Step.Since(before.Step, static step => step.Topics)!.Where(Topics.ContainsKey).Select(topic => Topics[topic])];
+
+    private static bool IsPlain(Lease row) => row is { Replicas: { SalvagedGroup: null } } or { Replicas: null, PreferredAgent: null };
 
     private static bool HasSamePlace((ClusterNode Before, ClusterNode After) node) =>
         (node.Before.Incarnation, node.Before.IsDraining) == (node.After.Incarnation, node.After.IsDraining)
         && node.Before.Report.Unreachable.SequenceEqual(node.After.Report.Unreachable);
+
+    private IEnumerable<Lease> RowsOf(TopicId topic) =>
+        Enumerable.Range(0, Topics[topic].Partitions).Select(partition => FindLease(new(topic, partition))).OfType<Lease>();
 
     private bool HasSameGroupAndPin(Lease row) =>
         FindLease(row.Partition) is not { } known
@@ -141,8 +151,9 @@ public sealed class ClusterView : IClusterView
         : known.Replicas?.SalvagedGroup is null
             && (known.GroupId, known.PreferredAgent, known.BalancedAgent) == (row.GroupId, row.PreferredAgent, row.BalancedAgent);
 
+    // This process may serve a topic that no view has had, because it has created it. Only a walk over all finds that one after its deletion.
     private bool KeepsAssignment(ClusterChanges changes, IReadOnlyList<ClusterNode> nodes) =>
         changes.Topics.All(t => t.Durability == Durability.Quorum || (Topics.GetValueOrDefault(t.Id) ?? t).Partitions == t.Partitions)
-        && changes.DeletedTopics.Count == 0 && this != Unknown && AllHolders.SequenceEqual(changes.Holders ?? [])
+        && changes.DeletedTopics.All(Topics.ContainsKey) && this != Unknown && AllHolders.SequenceEqual(changes.Holders ?? [])
         && changes.Leases.All(HasSameGroupAndPin) && Nodes.Count == nodes.Count && Nodes.Zip(nodes).All(HasSamePlace);
 }

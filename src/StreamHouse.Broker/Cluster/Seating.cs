@@ -15,7 +15,8 @@ internal sealed class Seating(List<ClusterNode> nodes)
     // For more new seats, one sort is cheaper than an insertion of each.
     private const int InsertionsMax = 64;
 
-    private static readonly Comparer<Seat> InOrder = Comparer<Seat>.Create(static (a, b) => a.Order.CompareTo(b.Order));
+    private static readonly Comparer<Seat> InOrder = Comparer<Seat>.Create(
+        static (a, b) => a.Order != b.Order ? a.Order.CompareTo(b.Order) : TopicPartition.KeyOrder.Compare(a.Partition, b.Partition));
 
     private readonly ulong[] _seeds = [.. nodes.Select(n => StableHash.Of(n.AgentId))];
     private readonly int[] _taken = new int[nodes.Count];
@@ -39,6 +40,32 @@ internal sealed class Seating(List<ClusterNode> nodes)
         else
         {
             added.ForEach(Insert);
+        }
+        RepeatLastChoices(assign);
+    }
+
+    /// <summary>Removes the partitions of whole topics. It ignores those that have no seat here.</summary>
+    /// <param name="deleted">The partitions. None is pinned.</param>
+    /// <param name="assign">Gets the process of each partition that has moved.</param>
+    public void Remove(HashSet<TopicPartition> deleted, Action<TopicPartition, ClusterNode> assign)
+    {
+        int[] places = [.. deleted.Select(partition => _seats.BinarySearch(new Seat(partition, null!), InOrder)).Where(i => i >= 0).OrderDescending()];
+        if (places.Length == 0)
+        {
+            return;
+        }
+        foreach (Seat seat in places.Select(place => _seats[place]))
+        {
+            _taken[seat.Node]--;
+            _displaced -= seat.Node == seat.FreeChoice ? 0 : 1;
+        }
+        if (places.Length > InsertionsMax)
+        {
+            _seats.RemoveAll(seat => deleted.Contains(seat.Partition));
+        }
+        else
+        {
+            Array.ForEach(places, _seats.RemoveAt);
         }
         RepeatLastChoices(assign);
     }

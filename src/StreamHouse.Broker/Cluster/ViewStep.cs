@@ -3,8 +3,8 @@ using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Cluster;
 
-/// <summary>Links a view to the last ones that differ from it only in leaders, replicas, settings, new topics and new quorum partitions. Immutable.</summary>
-/// <remarks>Every server reads each election and each new topic. Without these links, each would walk all partitions for it.</remarks>
+/// <summary>Links a view to earlier ones that differ from it only in leaders, replicas, settings, new or deleted topics and new quorum partitions.</summary>
+/// <remarks>Every server reads each election and each new topic. Without these links, each would walk all partitions for it. Immutable.</remarks>
 internal sealed class ViewStep
 {
     /// <summary>Bounds the memory of a chain. A reader of an earlier chain walks all partitions once.</summary>
@@ -14,17 +14,20 @@ internal sealed class ViewStep
 
     public TopicId[] Topics { get; private init; } = [];
 
+    public DeletedRow[] Deleted { get; private init; } = [];
+
     private ViewStep? Earlier { get; init; }
 
     private int Rows { get; init; }
 
     /// <summary>Returns the step of the next view.</summary>
-    public ViewStep Next(ClusterChanges changes) => Rows > RowsMax ? new() : new()
+    public ViewStep Next(ClusterChanges changes, List<Lease> deleted) => Rows > RowsMax ? new() : new()
     {
         Earlier = this,
         Partitions = [.. changes.Leases.Select(static l => l.Partition)],
         Topics = [.. changes.Topics.Select(static t => t.Id)],
-        Rows = Rows + changes.Leases.Count + changes.Topics.Count + 1,
+        Deleted = [.. deleted.Select(static l => new DeletedRow(l.Partition, l.GroupId))],
+        Rows = Rows + changes.Leases.Count + changes.Topics.Count + deleted.Count + 1,
     };
 
     /// <summary>Lists the changed partitions or topics. Null if the chain does not reach back to that step.</summary>
@@ -42,3 +45,6 @@ internal sealed class ViewStep
         return null;
     }
 }
+
+/// <summary>A partition of a deleted topic, with its last group.</summary>
+internal readonly record struct DeletedRow(TopicPartition Partition, long GroupId);

@@ -98,7 +98,8 @@ internal sealed class Engine
         TimeProvider machine = TrustedClock.Of(ports.Clock).Machine;
         ports.Metrics.Observe(ObservedMetric.Clock, () => [MetricSample.Of(machine.GetUtcNow().ToUnixTimeMilliseconds() / 1000.0)]);
         ports.Metrics.Observe(ObservedMetric.DiskWait, () => [MetricSample.Of(Parts.Health.WriteDuration.TotalSeconds)]);
-        LagSampler lag = new(Parts.GroupStore, catalog, Led, Parts.Reads.Marks, options.Metrics, ports.Clock);
+        LagReader lags = new(Parts.GroupStore, catalog, Led, Parts.Reads.Marks);
+        LagSampler lag = new(lags, options.Metrics, ports.Clock);
         ActivityHistory activity = new(
             ports.Metrics.Activity, catalog, () => lag.AddLeaderless(gauges.Groups, Parts.Follower?.View, Core.Leadership.Incarnation), Parts.AgentId,
             machine)
@@ -107,7 +108,7 @@ internal sealed class Engine
             WholeGroups = () => Parts.Follower is null ? null : lag.WholeGroups,
         };
         LocalServer server = new(
-            options, Core.Leadership, ports.Metadata, Parts.GroupStore, Parts.Health, catalog, Led, Parts.Reads.Marks, Parts.Zones, cost, activity,
+            options, Core.Leadership, ports.Metadata, Parts.GroupStore, Parts.Health, lags, Parts.Zones, cost, activity,
             lag.History, Describe, ports.Clock, Parts.ForwardsAll);
         return (new EngineMonitor(gauges, lag, cost, activity, Core.Memory, Uploads), server);
     }

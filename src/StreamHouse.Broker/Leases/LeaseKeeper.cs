@@ -142,7 +142,9 @@ internal sealed class LeaseKeeper(
     private void Follow(ClusterView view)
     {
         List<TopicDescription>? news = view.TopicsChangedSince(_applied);
-        foreach (TopicDescription gone in news is null ? catalog.All.Where(t => !view.Topics.ContainsKey(t.Id)).ToList() : [])
+        IEnumerable<TopicDescription> doubted = view.RowsDeletedSince(_applied.Step)?.Select(row => row.Partition.Topic).Distinct()
+            .Select(catalog.Find).OfType<TopicDescription>() ?? catalog.All;
+        foreach (TopicDescription gone in doubted.Where(t => !view.Topics.ContainsKey(t.Id)).ToList())
         {
             catalog.Remove(gone);
             partitions.CloseDeleted(gone);
@@ -191,10 +193,11 @@ internal sealed class LeaseKeeper(
         bool hasMoved;
         if (view.RowsChangedSince(_applied) is { } changed)
         {
-            HashSet<TopicPartition> moved = _assignment.Add(view, view.TopicsChangedSince(_applied)!.Where(t => !_applied.Topics.ContainsKey(t.Id)));
+            HashSet<TopicPartition> moved = _assignment.Remove(view, [.. view.RowsDeletedSince(_applied.Step)!.Select(row => row.Partition)]);
+            moved.UnionWith(_assignment.Add(view, view.TopicsChangedSince(_applied)!.Where(t => !_applied.Topics.ContainsKey(t.Id))));
             Review(view, changed.Select(row => row.Partition).Concat(moved));
             History.Observe(view, _assignment.Leased, (_applied, moved));
-            _appliedAt = changed.Exists(static l => l.Replicas is null) ? clock.GetTimestamp() : _appliedAt;
+            _appliedAt = moved.Count > 0 || changed.Exists(static l => l.Replicas is null) ? clock.GetTimestamp() : _appliedAt;
             hasMoved = moved.Count > 0;
         }
         else

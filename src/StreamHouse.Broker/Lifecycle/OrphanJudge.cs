@@ -40,23 +40,37 @@ internal sealed class OrphanJudge(IManifestStore manifest, IObjectStore objects)
 
         // Read the metadata after the object, so that a commit in the meantime counts.
         IReadOnlyList<PartitionKnowledge> known = await manifest.ReadKnowledgeAsync([.. table.Slices.Select(s => s.Partition)], ct);
-        OrphanVerdict worst = OrphanVerdict.OfDeletedTopics;
+        OrphanVerdict worst = OrphanVerdict.Deleted;
         for (int i = 0; i < known.Count; i++)
         {
             OrphanVerdict verdict = Judge(table.Slices[i], known[i], SegmentKeys.IsShared(orphan.Stored.Key));
             worst = verdict > worst ? verdict : worst;
         }
-        return (worst, table.Slices);
+        return (worst == OrphanVerdict.Replaced && await IsCopyAsync(orphan, table, known, ct) ? OrphanVerdict.Copy : worst, table.Slices);
+    }
+
+    // After a crash, the node log or the replicas upload the same batches again.
+    private async Task<bool> IsCopyAsync(Orphan orphan, SegmentTable table, IReadOnlyList<PartitionKnowledge> known, CancellationToken ct)
+    {
+        bool isCopy = !SegmentKeys.IsShared(orphan.Stored.Key);
+        SliceComparer comparer = new(manifest, objects);
+        for (int i = 0; isCopy && i < known.Count; i++)
+        {
+            isCopy = Judge(table.Slices[i], known[i], isShared: false) == OrphanVerdict.Deleted
+                || await comparer.IsCommittedAsync(orphan.Stored.Key, table.Slices[i], known[i].LogStartOffset, ct);
+        }
+        return isCopy;
     }
 
     private OrphanVerdict Judge(SegmentSlice slice, PartitionKnowledge known, bool isShared) => known.Presence switch
     {
         PartitionPresence.Unknown => OrphanVerdict.Newer,
-        PartitionPresence.Deleted => OrphanVerdict.OfDeletedTopics,
+        PartitionPresence.Deleted => OrphanVerdict.Deleted,
         _ when slice.Epoch > known.Epoch => OrphanVerdict.Newer,
 
         // A shared object has no offsets. Its LogStartOffset is the committed end that the API server last saw.
         _ when isShared => slice.LogStartOffset > known.EndOffset ? OrphanVerdict.Newer : OrphanVerdict.Replaced,
+        _ when slice.EndOffset <= known.LogStartOffset => OrphanVerdict.Deleted,
         _ when slice.EndOffset <= known.EndOffset => OrphanVerdict.Replaced,
         _ => CountUncommitted(slice) > UncommittedUploadsMax ? OrphanVerdict.Newer : OrphanVerdict.Uncommitted,
     };
@@ -79,8 +93,11 @@ internal enum OrphanVerdict
     /// <summary>The object has been deleted in the meantime.</summary>
     Gone,
 
-    /// <summary>All its topics are deleted. It may be deleted.</summary>
-    OfDeletedTopics,
+    /// <summary>All its offsets are deleted, with their topics or below their log starts. It may be deleted.</summary>
+    Deleted,
+
+    /// <summary>Committed objects have the same bytes as each slice that is not deleted. It may be deleted.</summary>
+    Copy,
 
     /// <summary>
     /// Every offset in it was committed with another object. A fenced leader's upload looks like this, and so do records that a rollback of the

@@ -34,7 +34,7 @@ internal sealed class OrphanSorter(IManifestStore manifest, IObjectStore objects
                             logger, orphan.Stored.Key, orphan.Stored.LastModified + options.OrphanRetention, DescribeOffsets(orphan, slices));
                     }
                     break;
-                case OrphanVerdict.Replaced or OrphanVerdict.OfDeletedTopics:
+                case OrphanVerdict.Replaced or OrphanVerdict.Deleted or OrphanVerdict.Copy:
                     collectable.Add(orphan);
                     break;
                 case OrphanVerdict.Uncommitted:

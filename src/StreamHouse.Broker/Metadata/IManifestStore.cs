@@ -182,7 +182,11 @@ public sealed record ProducerStateSlices(SegmentRow Newest, IReadOnlyList<Segmen
 /// <param name="Durability">Its topic's durability.</param>
 /// <param name="Epoch">Its lease's epoch.</param>
 /// <param name="EndOffset">The offset after the last committed one.</param>
-public readonly record struct PartitionKnowledge(PartitionPresence Presence, Durability Durability, long Epoch, long EndOffset);
+public readonly record struct PartitionKnowledge(PartitionPresence Presence, Durability Durability, long Epoch, long EndOffset)
+{
+    /// <summary>The records below this offset are deleted. 0 if the leader of the metadata has an older version.</summary>
+    public long LogStartOffset { get; init; }
+}
 
 /// <summary>Whether a partition exists.</summary>
 public enum PartitionPresence

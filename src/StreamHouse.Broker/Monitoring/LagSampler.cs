@@ -1,8 +1,4 @@
 using StreamHouse.Broker.Cluster;
-using StreamHouse.Broker.Metadata;
-using StreamHouse.Broker.Partitions;
-using StreamHouse.Broker.Reading;
-using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Insight;
 using StreamHouse.Contracts.Partitions;
@@ -11,8 +7,7 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Monitoring;
 
 /// <summary>Fills the <see cref="LagHistory"/>. Each process samples all groups, so that it can show any of them. See ADR 0027.</summary>
-internal sealed class LagSampler(
-    IGroupStore groups, TopicCatalog catalog, LedPartitions led, PartitionMarks marks, MetricsOptions options, TimeProvider clock)
+internal sealed class LagSampler(LagReader reader, MetricsOptions options, TimeProvider clock)
 {
     /// <summary>The most offsets that the sampler reads in an interval, on average. With more, it skips intervals.</summary>
     private const int OffsetsPerInterval = 5000;
@@ -43,18 +38,23 @@ internal sealed class LagSampler(
         List<MeasuredLag> largest = [];
         LagHistory.Sample sample = LagHistory.Sample.Empty;
         int count = 0;
-        for (string? from = ""; from is not null;)
-        {
-            (IReadOnlyList<CommittedOffset> page, from) = await groups.ReadOffsetPageAsync(from, ct);
-            count += page.Count;
-            List<MeasuredLag> measured = await MeasureAsync(page, logs, ct);
-            sample = History.Extend(sample, measured);
-            largest = [.. largest.Concat(measured).Where(m => m.Lag > 0).OrderByDescending(m => m.Lag).Take(OffsetsPerInterval)];
-        }
+        await reader.ReadAsync(
+            (page, read) =>
+            {
+                count += page.Count;
+
+                // A unified server also finds the groups of other agent groups. They have a prefix, and no client of it can name them.
+                List<MeasuredLag> measured = [.. page.Where(o => o.Offset >= 0 && !GroupName.HasPrefix(o.Group)).Select(o => Measure(o, read[o.Partition]))];
+                sample = History.Extend(sample, measured);
+                largest = [.. largest.Concat(measured).Where(m => m.Lag > 0).OrderByDescending(m => m.Lag).Take(OffsetsPerInterval)];
+            },
+            ct);
         (_skips, _logs, _measured) = (count / OffsetsPerInterval, logs, largest);
         DateTimeOffset now = clock.GetUtcNow();
         History.Add(now, sample);
         _whole = _skips > 0 ? null : new(now, LaggingGroup.Rank(_measured.Select(m => new LaggingGroup(m.Group, m.Lag)), OffsetsPerInterval));
+
+        MeasuredLag Measure(CommittedOffset o, PartitionStatus log) => new(o.Group, o.Partition, (logs[o.Partition] = KeepEnd(log)).CountFrom(o.Offset));
     }
 
     /// <summary>Adds the last known lag in partitions without a leader to that in the led ones. Only the view's first server does so.</summary>
@@ -62,19 +62,6 @@ internal sealed class LagSampler(
         groups is null || view is not { Nodes: [var first, ..] } || first.Incarnation != me ? groups : LaggingGroup.Rank(
             groups.Concat(_measured.Where(m => view.LeaderOf(m.Partition).Node is null).Select(m => new LaggingGroup(m.Group, m.Lag))),
             options.SeriesMax);
-
-    private async Task<List<MeasuredLag>> MeasureAsync(
-        IReadOnlyList<CommittedOffset> page, Dictionary<TopicPartition, PartitionStatus> logs, CancellationToken ct)
-    {
-        // A unified server also finds the groups of other agent groups. They have a prefix, and no client of it can name them.
-        List<CommittedOffset> offsets = [.. page.Where(o => o.Offset >= 0 && !GroupName.HasPrefix(o.Group) && catalog.Contains(o.Partition))];
-        IEnumerable<TopicPartition> unread = offsets.Select(o => o.Partition).Distinct().Where(p => !logs.ContainsKey(p));
-        foreach (PartitionStatus log in await marks.ReadAsync([.. unread.Select(led.Describe)], ct))
-        {
-            logs[log.Partition] = KeepEnd(log);
-        }
-        return offsets.ConvertAll(o => new MeasuredLag(o.Group, o.Partition, logs[o.Partition].CountFrom(o.Offset)));
-    }
 
     // Only a leader knows the end of a tail. The records are still there while it is away.
     private PartitionStatus KeepEnd(PartitionStatus log) => log.LacksTail && _logs.TryGetValue(log.Partition, out PartitionStatus? before)

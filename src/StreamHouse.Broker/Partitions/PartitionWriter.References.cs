@@ -29,7 +29,8 @@ internal sealed partial class PartitionWriter
     /// <returns>The answer for the first batch. The others follow it without gaps, and share its outcome.</returns>
     public Task<AppendResult> AppendReference(SliceReference reference, ReadOnlySpan<byte> headers)
     {
-        if (Durability.WaitsForUpload && !IsHidden && ReferencedSlice.TryRead(reference, headers, Config) is { } slice)
+        if (Durability.WaitsForUpload && !IsHidden && reference.IsFresh(_services.Clock.GetUtcNow())
+            && ReferencedSlice.TryRead(reference, headers, Config) is { } slice)
         {
             lock (_lock)
             {

@@ -83,6 +83,22 @@ internal sealed class TieredReader(IManifestStore manifest, ManifestCache rows, 
     public async Task<OffsetResult?> FindAsync(
         TopicPartition partition, long logStart, long end, OffsetQuery query, long timestampMs, CancellationToken ct)
     {
+        while (true)
+        {
+            try
+            {
+                return await FindInRowsAsync(partition, logStart, end, query, timestampMs, ct);
+            }
+            catch (RowReplacedException)
+            {
+                // Its object was deleted after a move, a merge, compaction or retention. The manifest has the new row.
+            }
+        }
+    }
+
+    private async Task<OffsetResult?> FindInRowsAsync(
+        TopicPartition partition, long logStart, long end, OffsetQuery query, long timestampMs, CancellationToken ct)
+    {
         const int RowsPerPage = 1000;
         SegmentRow? best = null;
         long from = logStart;
@@ -96,7 +112,7 @@ internal sealed class TieredReader(IManifestStore manifest, ManifestCache rows, 
                     break;
                 }
                 if (query == OffsetQuery.ByTimestamp && row.MaxTimestamp >= timestampMs
-                    && await ReportingAsync(row, segments.FindTimestampAsync(row, timestampMs, logStart, ct)) is { } found)
+                    && await ReportingAsync(row, segments.FindTimestampAsync(row, timestampMs, logStart, ct), ct) is { } found)
                 {
                     return found;
                 }
@@ -107,20 +123,24 @@ internal sealed class TieredReader(IManifestStore manifest, ManifestCache rows, 
             }
             if (page.Count < RowsPerPage || page[^1].EndOffset >= end)
             {
-                return best is null ? null : await ReportingAsync(best, segments.FindMaxTimestampAsync(best, logStart, ct));
+                return best is null ? null : await ReportingAsync(best, segments.FindMaxTimestampAsync(best, logStart, ct), ct);
             }
             from = page[^1].EndOffset;
         }
     }
 
-    private async ValueTask<T> ReportingAsync<T>(SegmentRow row, ValueTask<T> read)
+    private async ValueTask<T> ReportingAsync<T>(SegmentRow row, ValueTask<T> read, CancellationToken ct)
     {
         try
         {
             return await read;
         }
-        catch (BrokerException e)
+        catch (BrokerException e) when (e.Code == BrokerErrorCode.DataDamaged)
         {
+            if (await manifest.ListSegmentsAsync(row.Partition, row.BaseOffset, 1, ct) is not [{ } present] || present.ObjectId != row.ObjectId)
+            {
+                throw new RowReplacedException();
+            }
             ReportIfDamaged(row, e);
             throw;
         }
@@ -168,4 +188,6 @@ internal sealed class TieredReader(IManifestStore manifest, ManifestCache rows, 
         LogStartOffset = Math.Max(logStart, fetch.LogStartOffset),
         LeaderEpoch = fetch.LeaderEpoch,
     };
+
+    private sealed class RowReplacedException : Exception;
 }

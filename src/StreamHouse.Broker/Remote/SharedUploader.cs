@@ -137,6 +137,7 @@ internal sealed class SharedUploader
         SegmentObject? segment = null;
         bool isStored = false;
         long started = _services.Clock.GetTimestamp();
+        long startedAtMs = _services.Clock.GetUtcNow().ToUnixTimeMilliseconds();
         try
         {
             segment = Build(slices);
@@ -159,7 +160,10 @@ internal sealed class SharedUploader
             LaneSlice slice = slices[i];
             slice.Content.Owner.Release();
             slice.Lane.OnUploaded(slice, !isStored ? null : new SliceReference(
-                segment!.Id, segment.Bytes, segment.Slices[i].Position, slice.Batches.Sum(static b => (long)b.Request.UncompressedBytes)));
+                segment!.Id, segment.Bytes, segment.Slices[i].Position, slice.Batches.Sum(static b => (long)b.Request.UncompressedBytes))
+            {
+                StoredAtMs = startedAtMs,
+            });
         }
         _queue.NoteEnd();
         Interlocked.Decrement(ref _inFlight);

@@ -2,9 +2,6 @@ using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Monitoring;
-using StreamHouse.Broker.Partitions;
-using StreamHouse.Broker.Reading;
-using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
@@ -17,8 +14,8 @@ namespace StreamHouse.Broker.Requests;
 
 /// <summary>Reports the state of this process.</summary>
 internal sealed class LocalServer(
-    BrokerOptions options, Leadership leadership, IMetadataStore metadata, IGroupStore groups, HealthMonitor health, TopicCatalog catalog,
-    LedPartitions led, PartitionMarks marks, IZoneTraffic zones, CostAccounts cost, ActivityHistory activity, LagHistory history,
+    BrokerOptions options, Leadership leadership, IMetadataStore metadata, IGroupStore groups, HealthMonitor health, LagReader lags,
+    IZoneTraffic zones, CostAccounts cost, ActivityHistory activity, LagHistory history,
     Func<BrokerStatus> status, TimeProvider clock, bool forwardsAll) : IServerInfo
 {
     private static readonly TimeSpan SpaceWaitMax = TimeSpan.FromSeconds(1);
@@ -68,18 +65,13 @@ internal sealed class LocalServer(
     private async Task<GroupLag> MeasureLagAsync(CancellationToken ct)
     {
         GroupLag sum = default;
-        Dictionary<TopicPartition, PartitionStatus> logs = [];
-        for (string? from = ""; from is not null;)
-        {
-            (IReadOnlyList<CommittedOffset> offsets, from) = await groups.ReadOffsetPageAsync(from, ct);
-            IEnumerable<TopicPartition> unread = offsets.Select(o => o.Partition).Distinct().Where(p => catalog.Contains(p) && !logs.ContainsKey(p));
-            foreach (PartitionStatus log in await marks.ReadAsync([.. unread.Select(led.Describe)], ct))
+        await lags.ReadAsync(
+            (offsets, logs) =>
             {
-                logs[log.Partition] = log;
-            }
-            GroupLag lag = GroupLag.Of(offsets.Select(o => o with { Group = GroupName.WithoutPrefix(o.Group) }), logs.GetValueOrDefault);
-            sum = (lag.SlowestRecords > sum.SlowestRecords ? lag : sum) with { Records = sum.Records + lag.Records };
-        }
+                GroupLag lag = GroupLag.Of(offsets.Select(o => o with { Group = GroupName.WithoutPrefix(o.Group) }), logs.GetValueOrDefault);
+                sum = (lag.SlowestRecords > sum.SlowestRecords ? lag : sum) with { Records = sum.Records + lag.Records };
+            },
+            ct);
         return sum;
     }
 

@@ -153,7 +153,7 @@ public static class SegmentInspector
         return batches;
     }
 
-    private static async Task<byte[]> ReadAsync(IObjectStore store, string key, long position, int length, CancellationToken ct)
+    internal static async Task<byte[]> ReadAsync(IObjectStore store, string key, long position, int length, CancellationToken ct)
     {
         byte[] bytes = new byte[length];
         int read = await store.ReadAsync(key, position, bytes, ct);

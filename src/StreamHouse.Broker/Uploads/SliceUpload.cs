@@ -213,6 +213,10 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
         open = (services.Clock as TrustedClock)?.ReadStoreStamp() is { } stamp ? open with { StampMs = stamp } : open;
         for (int attempt = 1; ; attempt++)
         {
+            if (openSlices[0].Referenced?.Reference.MayBeForgotten(services.Clock.GetUtcNow()) == true)
+            {
+                return false;
+            }
             long started = services.Clock.GetTimestamp();
             try
             {
@@ -240,7 +244,7 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
         }
     }
 
-    // For an object whose commit was never tried. Other leaders may still commit slices of a shared one.
+    // For an object whose commit was never tried, or was fenced. Other leaders may still commit slices of a shared one.
     private void Discard(ObjectCommit commit)
     {
         if (commit is { IsShared: false, Slices.Count: > 0 })
@@ -304,6 +308,12 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
             slice.Partition.Close(
                 slice.Partition.Durability.IsReplicated ? BrokerErrorCode.NotLeader : BrokerErrorCode.Fenced,
                 "The lease of this partition is lost. Resend unacknowledged records to its new leader.");
+        }
+
+        // Records of the node log were acknowledged, and no other server has them.
+        if (committed == 0 && !slices.Exists(static slice => slice.Partition.Durability.UsesNodeLog))
+        {
+            Discard(commit);
         }
         if (rejected is null)
         {

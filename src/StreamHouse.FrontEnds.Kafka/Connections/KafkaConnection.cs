@@ -5,6 +5,7 @@ using StreamHouse.FrontEnds.Kafka.Dispatch;
 using StreamHouse.FrontEnds.Kafka.Frames;
 using StreamHouse.FrontEnds.Kafka.Logins;
 using StreamHouse.FrontEnds.Kafka.Polling;
+using StreamHouse.FrontEnds.Kafka.Producing;
 using StreamHouse.FrontEnds.Kafka.Replies;
 using StreamHouse.Kafka;
 
@@ -43,7 +44,7 @@ internal sealed class KafkaConnection
         Client = client;
         _services = services;
         _memory = services.Memory;
-        _frames = new FrameAssembler(services.Buffers, services.Options.RequestBytesMax);
+        _frames = new FrameAssembler(services.Buffers, services.Options.RequestBytesMax, services.Options.WholeRequestBytesMax);
         _replies = new ReplyQueue(services.Options.ConnectionRequestsMax, services.Options.ConnectionBytesMax);
         _writer = new ReplyWriter(this, transport, _replies, services);
         _lastActive = services.Clock.GetTimestamp();
@@ -192,7 +193,15 @@ internal sealed class KafkaConnection
                     if (_frames.TryTake(out BufferSlice frame))
                     {
                         reserved = false;
+                        Client.IsRequestCut = _frames.WasCut;
                         await BeginAsync(frame);
+                        if (_frames.WasCut)
+                        {
+                            // The batches of later requests must not overtake those that were left out.
+                            _services.Faults.Report(Client, ProduceApi.CutMessage);
+                            End();
+                            return;
+                        }
                         if (!await FollowLoginAsync())
                         {
                             return;

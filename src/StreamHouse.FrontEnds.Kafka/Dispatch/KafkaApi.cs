@@ -13,11 +13,20 @@ namespace StreamHouse.FrontEnds.Kafka.Dispatch;
 /// <param name="Arrived">Timestamp of its arrival.</param>
 internal readonly record struct RequestFrame(BufferSlice Bytes, RequestHeader Header, int BodyAt, KafkaClient Client, long Arrived)
 {
+    /// <summary>About the memory that one element of a request's arrays takes, with its answer. In the request it can be two bytes.</summary>
+    public const int ElementBytes = 256;
+
+    /// <summary>The most elements that all arrays of the body may have together.</summary>
+    public int ElementsMax { get; init; }
+
     /// <summary>The request's context.</summary>
     public KafkaCall Call => new(Client, Header.ApiVersion, Header.ClientId);
 
     /// <summary>The body.</summary>
     public ReadOnlySpan<byte> Body => Bytes.Span[BodyAt..];
+
+    /// <summary>Returns a reader at the start of the body.</summary>
+    public KafkaReader ReadBody() => new(Body, ElementsMax) { LimitAdvice = "Kafka:WholeRequestBytesMax allows one for each 256 bytes." };
 }
 
 /// <summary>

@@ -13,6 +13,9 @@ internal sealed class KafkaHandlers(KafkaMetrics metrics, ILogger log)
 {
     private readonly SortedDictionary<ApiKey, KafkaApi> _apis = [];
 
+    /// <summary>See <see cref="RequestFrame.ElementsMax"/>.</summary>
+    public int ElementsMax { get; init; } = int.MaxValue;
+
     /// <summary>The advertised APIs, sorted by key: those with a codec and a handler.</summary>
     public IEnumerable<ApiSupport> Served => _apis.Keys.Select(SupportedApis.Get);
 
@@ -65,7 +68,7 @@ internal sealed class KafkaHandlers(KafkaMetrics metrics, ILogger log)
             throw new FrameException($"The client used {header.ApiKey} version {header.ApiVersion}, which is not supported. "
                 + $"Use a client that sends one of the versions {versions.VersionMin} to {versions.VersionMax}.");
         }
-        RequestFrame request = new(frame, header, reader.Position, client, arrived);
+        RequestFrame request = new(frame, header, reader.Position, client, arrived) { ElementsMax = ElementsMax };
         PendingReply? reply = !client.Login.Admit(header) ? api.Refuse(request, KafkaErrorCode.IllegalSaslState, "The login is not complete.")
             : mustBeShort ? api.TryBeginShort(request) : api.Begin(request);
         if (reply is not null)

@@ -24,7 +24,7 @@ internal sealed class TypedApi<TRequest, TResponse>(IKafkaHandler<TRequest, TRes
 
     private static TRequest Read(in RequestFrame frame)
     {
-        KafkaReader reader = new(frame.Body);
+        KafkaReader reader = frame.ReadBody();
         return TRequest.Read(ref reader, frame.Header.ApiVersion);
     }
 

@@ -42,7 +42,7 @@ internal sealed class FetchApi(
     private FetchReply? Begin(in RequestFrame frame, bool mustBeShort)
     {
         FetchRequestView request = _views.TryTake(out FetchRequestView? idle) ? idle : new FetchRequestView();
-        KafkaReader reader = new(frame.Body);
+        KafkaReader reader = frame.ReadBody();
         request.Read(ref reader, frame.Header.ApiVersion);
         if (mustBeShort && request.Partitions.Length + _services.Sessions.PartitionsOf(request.SessionId) > ShortPartitionsMax)
         {

@@ -8,7 +8,10 @@ namespace StreamHouse.FrontEnds.Kafka.Frames;
 /// Assembles the bytes of one connection into frames, in pooled buffers that the frames keep. Memory grows with the received bytes, to at most
 /// <see cref="GrowthFactor"/> times their number, so announcing a large frame costs the server nothing until it is sent. Not thread-safe.
 /// </summary>
-internal sealed class FrameAssembler(BufferPool pool, int frameBytesMax)
+/// <param name="pool">Has the buffers.</param>
+/// <param name="frameBytesMax">See <see cref="KafkaOptions.RequestBytesMax"/>.</param>
+/// <param name="wholeBytesMax">See <see cref="KafkaOptions.WholeRequestBytesMax"/>.</param>
+internal sealed class FrameAssembler(BufferPool pool, int frameBytesMax, int wholeBytesMax = KafkaOptions.WholeBytesUsual)
 {
     /// <summary>Size of the length prefix in bytes.</summary>
     public const int PrefixBytes = sizeof(int);
@@ -24,6 +27,7 @@ internal sealed class FrameAssembler(BufferPool pool, int frameBytesMax)
     private const int GrowthFactor = 16;
 
     private SharedBuffer? _buffer;
+    private CutFrame? _cut;
     private int _start;
     private int _end;
 
@@ -34,17 +38,32 @@ internal sealed class FrameAssembler(BufferPool pool, int frameBytesMax)
     public bool HasBytes => _buffer is not null;
 
     /// <summary>Number of received bytes that are not taken yet.</summary>
-    public int Buffered => _end - _start;
+    public int Buffered => _end - _start + (_cut?.Cutter.Taken + PrefixBytes ?? 0);
+
+    /// <summary>Whether the last taken frame is the copy of a <see cref="ProduceCutter"/>.</summary>
+    public bool WasCut { get; private set; }
 
     /// <summary>Whether enough of the next frame has arrived to reserve memory for all of it.</summary>
     public bool IsUnderWay => Buffered >= PrefixBytes && Buffered >= Math.Min(SmallBytes, PrefixBytes + FrameBytes());
 
-    /// <summary>Returns the length of the next frame. Its prefix must have arrived.</summary>
+    private bool IsSmallServer => wholeBytesMax < KafkaOptions.WholeBytesUsual;
+
+    private int AnnouncedBytes => BinaryPrimitives.ReadInt32BigEndian(_buffer!.Span[_start..]);
+
+    /// <summary>Returns the length that the next frame has when it is taken. Its prefix must have arrived.</summary>
     /// <exception cref="FrameException">The length is negative, too small for a request, or above the limit.</exception>
     public int FrameBytes()
     {
-        int bytes = BinaryPrimitives.ReadInt32BigEndian(_buffer!.Span[_start..]);
-        if (bytes > frameBytesMax && IsKafka(_buffer.Span[(_start + PrefixBytes).._end]))
+        if (_cut is not null)
+        {
+            return wholeBytesMax;
+        }
+        int bytes = AnnouncedBytes;
+        if (bytes > wholeBytesMax / 4 && bytes <= frameBytesMax && IsSmallServer)
+        {
+            return LargeFrameBytes(bytes);
+        }
+        if (bytes > frameBytesMax && IsKafka(_buffer!.Span[(_start + PrefixBytes).._end]))
         {
             throw new FrameException($"The client sent a request of {bytes} bytes. The limit is {frameBytesMax}. "
                 + "Make its batches smaller (max.request.size, message.max.bytes), or raise Kafka:RequestBytesMax.");
@@ -53,6 +72,12 @@ internal sealed class FrameAssembler(BufferPool pool, int frameBytesMax)
             ? bytes
             : throw new FrameException($"The first four bytes announce a request of {bytes} bytes, so this is not the Kafka protocol.");
     }
+
+    private int LargeFrameBytes(int bytes) =>
+        Buffered < PrefixBytes + FrameBytesMin || (Api() == ApiKey.Produce && IsKafka(_buffer!.Span[(_start + PrefixBytes).._end]))
+            ? Math.Min(bytes, wholeBytesMax)
+            : throw new FrameException($"The client sent a request of {bytes} bytes that is no Produce. The limit is {wholeBytesMax / 4}. "
+                + "Raise Kafka:WholeRequestBytesMax, or give the server more memory.");
 
     // Clients of other protocols, such as HTTP and TLS, seem to announce large requests.
     private static bool IsKafka(ReadOnlySpan<byte> request) => request.Length >= FrameBytesMin
@@ -72,10 +97,16 @@ internal sealed class FrameAssembler(BufferPool pool, int frameBytesMax)
             return false;
         }
         int bytes = FrameBytes();
+        if (_cut is not null || bytes < AnnouncedBytes)
+        {
+            return (_cut is not null || IsUnderWay) && TryTakeCut(out frame);
+        }
         if (Buffered - PrefixBytes < bytes)
         {
             return false;
         }
+
+        WasCut = false;
         SharedBuffer buffer = _buffer!;
         frame = new BufferSlice(buffer, _start + PrefixBytes, bytes);
         _start += PrefixBytes + bytes;
@@ -101,6 +132,12 @@ internal sealed class FrameAssembler(BufferPool pool, int frameBytesMax)
             _buffer = pool.Rent(ReceiveBytes);
             return _buffer.Memory;
         }
+        if (_cut is not null)
+        {
+            MoveTo(pool.Rent(ReceiveBytes));
+            return _buffer.Memory[_end..];
+        }
+
         int wanted = Buffered < PrefixBytes ? SmallBytes : PrefixBytes + FrameBytes();
         int earned = Math.Max(SmallBytes, GrowthFactor * Buffered);
         int allowed = Math.Min(wanted, earned);
@@ -127,8 +164,26 @@ internal sealed class FrameAssembler(BufferPool pool, int frameBytesMax)
     public void Drop()
     {
         _buffer?.Release();
-        _buffer = null;
+        _cut?.Copy.Release();
+        (_buffer, _cut) = (null, null);
         _start = _end = 0;
+    }
+
+    private bool TryTakeCut(out BufferSlice frame)
+    {
+        if (_cut is null)
+        {
+            SharedBuffer copy = pool.Rent(wholeBytesMax);
+            _cut = new(copy, new ProduceCutter(AnnouncedBytes, copy.Memory[..wholeBytesMax]));
+            _start += PrefixBytes;
+        }
+        _start += _cut.Cutter.Take(_buffer!.Span[_start.._end]);
+        WasCut = _cut.Cutter.IsDone;
+
+        // The frame has the reserved size, so that its reply releases as much.
+        frame = WasCut ? new BufferSlice(_cut.Copy, 0, wholeBytesMax) : default;
+        _cut = WasCut ? null : _cut;
+        return WasCut;
     }
 
     private void MoveTo(SharedBuffer buffer)
@@ -139,4 +194,6 @@ internal sealed class FrameAssembler(BufferPool pool, int frameBytesMax)
         _end -= _start;
         _start = 0;
     }
+
+    private sealed record CutFrame(SharedBuffer Copy, ProduceCutter Cutter);
 }

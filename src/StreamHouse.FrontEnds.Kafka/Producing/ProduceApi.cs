@@ -22,6 +22,9 @@ namespace StreamHouse.FrontEnds.Kafka.Producing;
 internal sealed class ProduceApi(IBroker broker, BrokerDirectory directory, FrontEndMetrics frontEndMetrics, KafkaMetrics metrics, TimeProvider clock)
     : KafkaApi
 {
+    public const string CutMessage = "The request was larger than Kafka:WholeRequestBytesMax, so some of its batches were refused. "
+        + "Send smaller requests, or raise that limit or the server's memory.";
+
     private const short VersionMin = 3;
 
     // From this version on, a producer needs no separate request to add partitions to its transaction (KIP-890).
@@ -42,7 +45,7 @@ internal sealed class ProduceApi(IBroker broker, BrokerDirectory directory, Fron
     private ProduceReply? Begin(in RequestFrame frame, bool mustBeShort, (KafkaErrorCode, string)? refusal = null)
     {
         ProduceRequestView request = _views.TryTake(out ProduceRequestView? idle) ? idle : new ProduceRequestView();
-        KafkaReader reader = new(frame.Body);
+        KafkaReader reader = frame.ReadBody();
         request.Read(ref reader, frame.Header.ApiVersion);
         request.JoinRepeated();
         if (mustBeShort && MayTakeLong(frame.Body, request, frame.Client))
@@ -152,6 +155,11 @@ internal sealed class ProduceApi(IBroker broker, BrokerDirectory directory, Fron
                 else if (found is null)
                 {
                     reply.Refuse(next++, KafkaErrorCode.UnknownTopicOrPartition, $"Topic '{topic.Name}' does not exist.");
+                }
+                else if (partition.RecordsBytes <= 0 && frame.Client.IsRequestCut)
+                {
+                    // All clients send the batch again after the first error, and none after the second.
+                    reply.Refuse(next++, partition.RecordsBytes < 0 ? KafkaErrorCode.NotEnoughReplicas : KafkaErrorCode.MessageTooLarge, CutMessage);
                 }
                 else if ((ProducedBatch.Find(RecordsOf(frame.Body, partition), version, out int bytes) ?? RefuseAcks(request.Acks)) is { } wrong)
                 {

@@ -44,7 +44,7 @@ internal static class PeerMessages
         {
             request.Reference = new AppendRequest.Types.Reference
             {
-                ObjectId = Bytes(stored.ObjectId), ObjectBytes = stored.ObjectBytes, Position = stored.Position,
+                ObjectId = Bytes(stored.ObjectId), ObjectBytes = stored.ObjectBytes, Position = stored.Position, StoredAtMs = stored.StoredAtMs,
                 UncompressedBytes = stored.UncompressedBytes,
             };
         }
@@ -81,7 +81,8 @@ internal static class PeerMessages
     {
         Epoch = append.Message.LeaderEpoch,
         Reference = append.Message.Reference is { } stored
-            ? new SliceReference(IdOf(stored.ObjectId), stored.ObjectBytes, stored.Position, stored.UncompressedBytes) : null,
+            ? new SliceReference(IdOf(stored.ObjectId), stored.ObjectBytes, stored.Position, stored.UncompressedBytes) { StoredAtMs = stored.StoredAtMs }
+            : null,
     };
 
     public static AppendResponse Of(in AppendResult result, ulong correlation)

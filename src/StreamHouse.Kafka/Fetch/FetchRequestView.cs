@@ -91,6 +91,7 @@ public sealed class FetchRequestView
     private void ReadTopics(ref KafkaReader reader, short version, bool flexible)
     {
         int topics = reader.ReadCount(flexible, elementBytesMin: flexible ? 3 : 6);
+        reader.CountObjects(topics);
         for (int i = 0; i < topics; i++)
         {
             int partitions = ReadTopic(ref reader, version, flexible, ref _topics, _partitions.Count, PartitionBytesMin(version));
@@ -109,6 +110,7 @@ public sealed class FetchRequestView
     private void ReadForgottenTopics(ref KafkaReader reader, short version, bool flexible)
     {
         int topics = reader.ReadCount(flexible, elementBytesMin: flexible ? 3 : 6);
+        reader.CountObjects(topics);
         for (int i = 0; i < topics; i++)
         {
             int partitions = ReadTopic(ref reader, version, flexible, ref _forgottenTopics, _forgottenPartitions.Count, sizeof(int));
@@ -130,6 +132,7 @@ public sealed class FetchRequestView
         ReadOnlySpan<byte> name = version <= 12 ? reader.ReadStringBytes(flexible) : default;
         Guid id = version >= 13 ? reader.ReadUuid() : default;
         int partitions = reader.ReadCount(flexible, partitionBytesMin);
+        reader.CountObjects(partitions);
         ref FetchTopicView topic = ref topics.Next();
         topic = new FetchTopicView(TopicNames.Reuse(topic.Name, name), id, firstPartition, partitions);
         return partitions;

@@ -43,6 +43,7 @@ public sealed class ProduceRequestView
         Acks = reader.ReadInt16();
         TimeoutMs = reader.ReadInt32();
         int topics = reader.ReadCount(flexible, elementBytesMin: flexible ? 3 : 6);
+        reader.CountObjects(topics);
         for (int i = 0; i < topics; i++)
         {
             ReadTopic(ref reader, flexible, byId: version >= 13);
@@ -80,6 +81,7 @@ public sealed class ProduceRequestView
         ReadOnlySpan<byte> name = byId ? [] : reader.ReadStringBytes(flexible);
         Guid id = byId ? reader.ReadUuid() : Guid.Empty;
         int partitions = reader.ReadCount(flexible, elementBytesMin: flexible ? 6 : 8);
+        reader.CountObjects(partitions);
         ref ProduceTopicView topic = ref _topics.Next();
         topic = new ProduceTopicView(byId ? "" : TopicNames.Reuse(topic.Name, name), _partitions.Count, partitions) { TopicId = id };
         for (int i = 0; i < partitions; i++)

@@ -11,6 +11,9 @@ internal sealed class Decompressor(int bytesMax, Zstd zstd, UnpackingTurns? turn
     {
     }
 
+    /// <inheritdoc cref="PooledBytes.IsInTheWay"/>
+    public bool IsInTheWay => _output.IsInTheWay;
+
     /// <summary>Decompresses <paramref name="input"/>. The result is valid until the next call.</summary>
     public RecordBatchError TryDecompress(CompressionCodec codec, ReadOnlySpan<byte> input, out ReadOnlySpan<byte> output)
     {

@@ -24,6 +24,9 @@ internal sealed class PooledBytes : IDisposable
     /// <summary>How many more bytes the limit allows.</summary>
     public int LeftBytes => _capacityMax - 1 - Length;
 
+    /// <summary>Whether it has a turn for which others wait.</summary>
+    public bool IsInTheWay => _hasTurn && _turns!.Waiting > 0;
+
     public Span<byte> Span => _array.AsSpan(0, Length);
 
     public Memory<byte> Memory => _array.AsMemory(0, Length);

@@ -24,7 +24,7 @@ internal static class FailoverCalls
         await store.TakeLeasesAsync(me.Incarnation, [.. rows.Select(row => new HeldLease(row.Partition, row.Epoch))], ct);
         await store.ReadOwnerAsync(rows[0].Partition, ct);
         await store.ReadLeasesAsync([.. rows.Select(row => row.Partition)], ct);
-        await store.ReadAccessAsync(0, ct);
+        await store.ReadAccessAsync(0, takesChanges: false, ct);
         await store.ReadSchemasAsync(0, ct);
         await store.RenewSessionAsync(me.Incarnation, TimeToLive, new(null, []), ct);
         await store.CloseSessionAsync(me.Incarnation, ct);

@@ -22,11 +22,8 @@ internal static class MemoryBudget
     /// <summary>The arrays of large batches that are being decompressed.</summary>
     public static MemoryShare Unpacking { get; } = new("unpacking", 24 * MiB, 200 * MiB);
 
-    /// <summary>
-    /// The request that may pass Kafka's limit. <c>Kafka:RequestBytesMax</c> does not shrink with this share: franz-go and Sarama put the batches of all
-    /// partitions into one request of up to 100 MiB, and would send a refused one again.
-    /// </summary>
-    public static MemoryShare LargeRequest { get; } = new("one large Kafka request", 12 * MiB, 100 * MiB) { RisesFirst = true };
+    /// <summary>The one request that may pass <c>Kafka:RequestsBytesMax</c>.</summary>
+    public static MemoryShare LargeRequest { get; } = new("Kafka:WholeRequestBytesMax", 12 * MiB, 100 * MiB) { RisesFirst = true };
 
     /// <summary>The JSON of one record. Sending copies it.</summary>
     public static MemoryShare RecordJson { get; } = new("the JSON of one record", 8 * MiB, 128 * MiB, Weight: 2);

@@ -144,7 +144,7 @@ internal static class ObjectSql
         {
             List<PartitionKnowledge> found = session.Query(
                 """
-                SELECT t.deleted_at, t.durability, l.epoch, l.end_offset
+                SELECT t.deleted_at, t.durability, l.epoch, l.end_offset, l.log_start_offset
                   FROM topics t LEFT JOIN partition_leases l ON l.topic_id = t.id AND l.partition = @partition WHERE t.id = @topic
                 """,
                 Knowledge, ("@topic", partition.Topic.Value), ("@partition", partition.Partition));
@@ -223,7 +223,7 @@ internal static class ObjectSql
     private static PartitionKnowledge Knowledge(SqlRow row) =>
         !row.IsNull(0) ? new PartitionKnowledge(PartitionPresence.Deleted, default, 0, 0)
         : row.IsNull(2) ? default
-        : new PartitionKnowledge(PartitionPresence.Live, TopicSql.Durability(row.Text(1)), row.Long(2), row.Long(3));
+        : new PartitionKnowledge(PartitionPresence.Live, TopicSql.Durability(row.Text(1)), row.Long(2), row.Long(3)) { LogStartOffset = row.Long(4) };
 
     private static void BindId(Guid id, object?[] values) => values[0] = id;
 }

@@ -5,6 +5,7 @@ namespace StreamHouse.Storage.Metadata;
 /// <summary>
 /// Names the settings that the last versions of the cluster have changed, so that a server need not read all of them. Each version has a row among
 /// the settings. Servers before 0.7 write none, so the journal is used only while there is no such server.
+/// The versions of the access rules have such rows too.
 /// </summary>
 internal static class SettingJournal
 {
@@ -15,6 +16,8 @@ internal static class SettingJournal
     public const int VersionsMax = 256;
 
     private const int NamesMax = 500;
+
+    private const string RulesPrefix = Prefix + "rules ";
 
     // Its value is the version from which the journal is complete.
     private const string Floor = Prefix + "floor";
@@ -38,37 +41,65 @@ internal static class SettingJournal
     /// <summary>Notes changed settings. The caller has raised the cluster's version.</summary>
     public static void Note(SqlSession session, IEnumerable<string> names)
     {
-        if (!TryBegin(session))
+        if (TryBegin(session))
         {
-            return;
+            Append(session, Prefix, ClusterVersion.Read(session), names);
         }
-        long version = ClusterVersion.Read(session);
-        session.Execute(
-            """
-            INSERT INTO cluster_settings (name, value) VALUES (@name, @value)
-            ON CONFLICT (name) DO UPDATE SET value = cluster_settings.value || excluded.value
-            """,
-            ("@name", RowOf(version)), ("@value", string.Concat(names.Select(static name => name + '\n'))));
-        session.Execute($"DELETE FROM cluster_settings WHERE {Range}", ("@from", RowOf(0)), ("@to", RowOf(Math.Max(0, version - VersionsMax))));
+    }
+
+    /// <summary>Notes the documents that a version of the access rules has changed. The caller has raised that version.</summary>
+    public static void NoteRules(SqlSession session, long version, IEnumerable<string> ids)
+    {
+        if (ids.Count() <= NamesMax && !HasOlderServer(session))
+        {
+            Append(session, RulesPrefix, version, ids);
+        }
     }
 
     /// <summary>Reads the settings that may have changed since a version. A removed one has no value.</summary>
     /// <returns>Null if the caller must read all settings.</returns>
     public static Dictionary<string, string?>? TryRead(SqlSession session, long since, long version)
     {
-        if (since == 0 || since > version || version - since > VersionsMax
+        if (!Reaches(since, version)
             || !long.TryParse(SettingSql.Find(session, Floor), CultureInfo.InvariantCulture, out long floor) || since < floor
             || HasOlderServer(session))
         {
             return null;
         }
-        List<string> rows = session.Query(
-            $"SELECT value FROM cluster_settings WHERE {Range}", static row => row.Text(0), ("@from", RowOf(since + 1)), ("@to", RowOf(version + 1)));
-        string[] names = [.. rows.SelectMany(static row => row.Split('\n', StringSplitOptions.RemoveEmptyEntries)).Distinct()];
-        return names.Length > NamesMax ? null : names.ToDictionary(static name => name, name => SettingSql.Find(session, name));
+        return NamesIn(ReadRows(session, Prefix, since, version))?.ToDictionary(static name => name, name => SettingSql.Find(session, name));
     }
 
-    private static string RowOf(long version) => string.Create(CultureInfo.InvariantCulture, $"{Prefix}{version:D19}");
+    /// <summary>Lists the documents of the access rules that have changed since a version.</summary>
+    /// <returns>Null if the caller must read all, because a version has no row.</returns>
+    public static string[]? TryReadRules(SqlSession session, long since, long version) =>
+        Reaches(since, version) && ReadRows(session, RulesPrefix, since, version) is var rows && rows.Count == version - since ? NamesIn(rows) : null;
+
+    private static bool Reaches(long since, long version) => since > 0 && since <= version && version - since <= VersionsMax;
+
+    private static void Append(SqlSession session, string prefix, long version, IEnumerable<string> names)
+    {
+        session.Execute(
+            """
+            INSERT INTO cluster_settings (name, value) VALUES (@name, @value)
+            ON CONFLICT (name) DO UPDATE SET value = cluster_settings.value || excluded.value
+            """,
+            ("@name", RowOf(prefix, version)), ("@value", string.Concat(names.Select(static name => name + '\n'))));
+        session.Execute(
+            $"DELETE FROM cluster_settings WHERE {Range}", ("@from", RowOf(prefix, 0)), ("@to", RowOf(prefix, Math.Max(0, version - VersionsMax))));
+    }
+
+    private static List<string> ReadRows(SqlSession session, string prefix, long since, long version) => session.Query(
+        $"SELECT value FROM cluster_settings WHERE {Range}", static row => row.Text(0),
+        ("@from", RowOf(prefix, since + 1)), ("@to", RowOf(prefix, version + 1)));
+
+    // Null if one read of all is cheaper.
+    private static string[]? NamesIn(List<string> rows)
+    {
+        string[] names = [.. rows.SelectMany(static row => row.Split('\n', StringSplitOptions.RemoveEmptyEntries)).Distinct()];
+        return names.Length > NamesMax ? null : names;
+    }
+
+    private static string RowOf(string prefix, long version) => string.Create(CultureInfo.InvariantCulture, $"{prefix}{version:D19}");
 
     private static bool HasOlderServer(SqlSession session) =>
         SessionSql.FindOlderServer(session, "program_version LIKE '0._.%' AND program_version < '0.7'", Migrations.WithChangeIndexes) is not null;

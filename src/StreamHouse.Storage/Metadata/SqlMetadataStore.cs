@@ -200,8 +200,9 @@ public sealed partial class SqlMetadataStore : IMetadataStore, IOwnerStore, IAcc
         _sql.WriteAsync(s => SettingSql.Change(s, changes), ct);
 
     /// <inheritdoc/>
-    public async Task<AccessDocuments?> ReadAccessAsync(long knownVersion, CancellationToken ct) =>
-        await _sql.QueryAsync(AccessSql.ReadVersion, ct) == knownVersion ? null : await _sql.ReadAsync(AccessSql.Read, ct);
+    public async Task<AccessDocuments?> ReadAccessAsync(long knownVersion, bool? takesChanges, CancellationToken ct) =>
+        await _sql.QueryAsync(AccessSql.ReadVersion, ct) == knownVersion ? null
+        : await _sql.ReadAsync(s => takesChanges == true ? AccessSql.ReadSince(s, knownVersion) : AccessSql.Read(s), ct);
 
     /// <inheritdoc/>
     public Task<bool> TryChangeAccessAsync(long knownVersion, IReadOnlyDictionary<string, string?> changes, CancellationToken ct) =>

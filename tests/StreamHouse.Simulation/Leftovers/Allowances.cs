@@ -43,7 +43,7 @@ internal static class Allowances
         (2, "The coordinators' topic, and the topic that has changed last", ["rows topics"]),
         (5, "The newest checkpoints, and the last milestones", ["rows holds", "objects checkpoints", "objects history"]),
         (24, "The same in a Raft cluster, with up to three copies each", ["rows control_objects", "rows of other copies"]),
-        (SettingJournal.VersionsMax + 2, "Its versions and its floor", ["rows of the journal"]),
+        ((2 * SettingJournal.VersionsMax) + 3, "Its versions of settings and of rules, and its floor", ["rows of the journal"]),
         (BalanceSql.StepsMax, "The last steps of the balancer", ["rows balance_steps"]),
         (2, "The default of partitions, and the counter of resets of queues", ["rows cluster_settings", "Contracts ClusterSettings.OtherRows"]),
         (32, "Schemas do not belong to topics, and stay. A run registers fewer", ["rows registry_documents"]),

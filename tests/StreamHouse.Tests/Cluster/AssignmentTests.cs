@@ -136,6 +136,22 @@ public sealed class AssignmentTests
         AgentsOf(Assignment.Compute(view)).SequenceEqual(expected).ShouldBeTrue();
     });
 
+    [Fact]
+    public void Topics_that_go_one_by_one_leave_the_assignment_of_the_others() => Check(sample =>
+    {
+        ClusterView view = ViewOf(sample.Topics, sample.Nodes);
+        Assignment assignment = new(view);
+
+        foreach ((int i, TopicDescription topic) in sample.Topics.Index())
+        {
+            Dictionary<TopicPartition, ClusterNode> before = new(assignment.Leased);
+            HashSet<TopicPartition> moved = assignment.Remove(view, [.. before.Keys.Where(partition => partition.Topic == topic.Id)]);
+
+            moved.SetEquals(assignment.Leased.Where(a => before[a.Key] != a.Value).Select(a => a.Key)).ShouldBeTrue();
+            AgentsOf(assignment.Leased).SequenceEqual(AgentsOf(Assignment.Compute(ViewOf(sample.Topics[(i + 1)..], sample.Nodes)))).ShouldBeTrue();
+        }
+    });
+
     // The servers of a fleet must agree during an upgrade too.
     private static Dictionary<TopicPartition, ClusterNode> AssignAsRelease06(TopicDescription[] topics, List<ClusterNode> nodes, Func<int, string?> preferred)
     {

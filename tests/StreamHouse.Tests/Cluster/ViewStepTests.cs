@@ -48,6 +48,19 @@ public sealed class ViewStepTests
     }
 
     [Fact]
+    public void After_a_deletion_a_server_looks_only_at_its_rows()
+    {
+        (AssignmentHistory history, ReplicaTally tally) = (new(new ManualTimeProvider()), new());
+        (history.At(First).Marks.Count, tally.Count(First).Count).ShouldBe((Topic.Partitions, 1));
+
+        ClusterView view = First.Apply(Changes(Row(3, 2))).Apply(Changes() with { Version = 2, DeletedTopics = [Topic.Id] });
+
+        view.RowsChangedSince(First).ShouldNotBeNull().ShouldBeEmpty();
+        view.RowsDeletedSince(First.Step).ShouldNotBeNull().Count.ShouldBe(Topic.Partitions);
+        (view.Leases.Count(), history.At(view).Marks.Count, tally.Count(view).Count).ShouldBe((0, 0, 0));
+    }
+
+    [Fact]
     public void After_any_other_change_it_looks_at_all_rows()
     {
         ClusterChanges[] others =
@@ -57,7 +70,7 @@ public sealed class ViewStepTests
             Changes() with { Nodes = [Nodes[0] with { Report = new(null, [Nodes[1].Incarnation]) }, .. Nodes[1..]] },
             Changes() with { Holders = [Holders[0] with { Address = "moved:1" }, .. Holders[1..]] },
             Changes() with { Topics = [Topic with { Partitions = 21, Durability = Durability.Object }] },
-            Changes() with { DeletedTopics = [Topic.Id] },
+            Changes() with { DeletedTopics = [new(Guid.NewGuid())] },
             Changes(Row(3, 2) with { GroupId = 99 }),
             Changes(Row(3, 1) with { PreferredAgent = "n2" }),
         ];

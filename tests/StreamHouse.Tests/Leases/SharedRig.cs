@@ -3,6 +3,7 @@ using StreamHouse.Broker;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Quorum.Replicas;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
@@ -42,26 +43,30 @@ internal sealed class SharedRig : IAsyncDisposable
     public static Task<SharedRig> StartAsync(Func<TimeProvider, TimeProvider>? clockOver = null) => StartAsync(new ManualTimeProvider(), clockOver);
 
     /// <summary>Runs a test and its rig on <see cref="OneThread"/>. The clock moves only while the engine has nothing to do.</summary>
-    public static void Run(Func<SharedRig, Task> test, bool joins = true)
+    public static void Run(Func<SharedRig, Task> test, bool joins = true, IReplicaHost? replicas = null)
     {
         ManualTimeProvider time = new();
         OneThread.Run(
             async () =>
             {
-                await using SharedRig rig = await StartAsync(time, clockOver: null, joins);
+                await using SharedRig rig = await StartAsync(time, clockOver: null, joins, replicas);
                 await test(rig);
             },
             time);
     }
 
-    private static async Task<SharedRig> StartAsync(ManualTimeProvider time, Func<TimeProvider, TimeProvider>? clockOver, bool joins = true)
+    private static async Task<SharedRig> StartAsync(
+        ManualTimeProvider time, Func<TimeProvider, TimeProvider>? clockOver, bool joins = true, IReplicaHost? replicas = null)
     {
         SharedRig rig = new(time);
         rig.Store = await SqlMetadataStore.OpenInMemoryAsync(rig.Time, CancellationToken.None);
         rig.Metadata = FaultyMetadata.Over(rig.Store);
         BrokerPorts ports = new(
             (IMetadataStore)(object)rig.Metadata, rig.Objects, new NoLogDevice(), clockOver?.Invoke(rig.Time) ?? rig.Time, new CountingRandom(),
-            rig._metrics, rig.Log);
+            rig._metrics, rig.Log)
+        {
+            Replicas = replicas,
+        };
 
         // With a manual clock, retention can keep its usual interval.
         rig.Broker = await LocalBroker.StartSharedAsync(ports, EngineRig.Options with { Lifecycle = new() }, Membership, CancellationToken.None);

@@ -76,12 +76,21 @@ internal sealed class LifecycleRig : IAsyncDisposable
     public async Task<Lease> NextEpochAsync(Lease lease) => (await Metadata.TakeLeasesAsync(Me, [new HeldLease(lease.Partition, lease.Epoch)], Ct))[0];
 
     /// <summary>Stores an object without committing it.</summary>
-    public async Task<SegmentObject> UploadAsync(params (TopicPartition Partition, long Epoch, long From, long To)[] slices)
+    public Task<SegmentObject> UploadAsync(params (TopicPartition Partition, long Epoch, long From, long To)[] slices) =>
+        UploadAsync(slices, (from, to, epoch) => [SegmentWorld.Batch(from, (int)(to - from), 1000 + _objects, (int)epoch)]);
+
+    /// <summary>Stores a batch for each offset, which is the same in every object. The batch at <paramref name="changed"/> differs.</summary>
+    public Task<SegmentObject> UploadSameAsync(Lease lease, long from, long to, long changed = -1) => UploadAsync(
+        [(lease.Partition, lease.Epoch, from, to)],
+        (_, _, epoch) => Enumerable.Range((int)from, (int)(to - from)).Select(at => SegmentWorld.Batch(at, 1, at == changed ? 7 : 1000, (int)epoch)));
+
+    private async Task<SegmentObject> UploadAsync(
+        (TopicPartition Partition, long Epoch, long From, long To)[] slices, Func<long, long, long, IEnumerable<byte[]>> batchesOf)
     {
         SegmentBuilder builder = new(SegmentWorld.ObjectId(++_objects), SegmentWorld.Cluster, Me, Clock.GetUtcNow());
         foreach ((TopicPartition partition, long epoch, long from, long to) in slices)
         {
-            byte[] batch = SegmentWorld.Batch(from, (int)(to - from), 1000, (int)epoch);
+            byte[] batch = [.. batchesOf(from, to, epoch).SelectMany(bytes => bytes)];
             SharedBuffer buffer = _pool.Rent(batch.Length);
             batch.CopyTo(buffer.Span);
             builder.AddSlice(new SliceInput
@@ -122,7 +131,7 @@ internal sealed class LifecycleRig : IAsyncDisposable
         return stored;
     }
 
-    /// <summary>Uploads the same offsets twice and commits the second object, so that the first is an orphan. Returns the orphan.</summary>
+    /// <summary>Uploads different records at the same offsets and commits the second object, so that the first is an orphan. Returns the orphan.</summary>
     public async Task<SegmentObject> OrphanAsync(Lease lease, long from, long to)
     {
         SegmentObject lost = await UploadAsync(lease, from, to);

@@ -4,6 +4,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Lifecycle;
 
@@ -62,6 +63,57 @@ public sealed class OrphanRetentionTests
         await rig.PassAfterAsync(Later);
 
         (rig.Stored(own), rig.Stored(mixed)).ShouldBe((false, true));
+    }
+
+    [Theory]
+    [InlineData(0, -1, false)]
+    [InlineData(0, 3, true)]
+    [InlineData(0, 11, true)]
+    [InlineData(4, 3, false)]
+    [InlineData(4, 4, true)]
+    [InlineData(12, 11, false)]
+    public async Task Orphan_goes_early_if_each_batch_is_deleted_or_in_the_log(long logStart, long changed, bool stays)
+    {
+        await using LifecycleRig rig = await LifecycleRig.StartAsync(new LifecycleOptions());
+        Lease lease = await rig.LedAsync();
+        SegmentObject orphan = await rig.UploadSameAsync(lease, 2, 12, changed);
+        foreach ((long from, long to) in new[] { (0, 5), (5, 8), (8, 20) })
+        {
+            await rig.Metadata.CommitAsync((await rig.UploadSameAsync(lease, from, to)).ToCommit(LifecycleRig.Me), LifecycleRig.Ct);
+        }
+        await rig.Metadata.AdvanceLogStartAsync(lease.Partition, LifecycleRig.Me, lease.Epoch, logStart, LifecycleRig.Ct);
+
+        await rig.PassAfterAsync(Later);
+        await rig.PassAfterAsync(Later);
+
+        rig.Stored(orphan).ShouldBe(stays);
+    }
+
+    [Fact]
+    public async Task Orphan_stays_if_the_committed_copy_is_lost()
+    {
+        await using LifecycleRig rig = await LifecycleRig.StartAsync(new LifecycleOptions());
+        Lease lease = await rig.LedAsync();
+        (SegmentObject orphan, SegmentObject committed) = (await rig.UploadSameAsync(lease, 0, 5), await rig.UploadSameAsync(lease, 0, 5));
+        await rig.Metadata.CommitAsync(committed.ToCommit(LifecycleRig.Me), LifecycleRig.Ct);
+        await rig.Objects.DeleteAsync(committed.Key, LifecycleRig.Ct);
+
+        await rig.PassAfterAsync(Later);
+
+        (rig.Stored(orphan), rig.Collector.RetainedObjects).ShouldBe((true, 1));
+    }
+
+    [Fact]
+    public async Task Writer_tombstones_an_upload_that_was_fenced()
+    {
+        await using EngineRig rig = await EngineRig.StartAsync();
+        TopicDescription topic = await rig.CreateTopicAsync(durability: Durability.Object);
+        await rig.AppendAsync(topic, "a");
+        await rig.Store.TakeFromHolderAsync(new TopicPartition(topic.Id, 0), Guid.NewGuid(), LifecycleRig.Ct);
+
+        await rig.Append(topic, EngineRig.Batch(["zombie"]));
+
+        await Eventually.TrueAsync(async () => await rig.Store.CountPendingDeletesAsync(LifecycleRig.Ct) == 1);
     }
 
     [Fact]

@@ -185,7 +185,7 @@ public sealed class AclFollowerTests : IAsyncDisposable
         await FollowAsync("+a Read Topic orders");
         Acl acl = Parse("+a Read Topic copy");
 
-        (await _store.ReadAccessAsync(-1, Ct))!.ById[Rule.IdOf(acl)].ShouldBe(new Rule(acl).Format()[..^1] + ""","copiedFor":["copy"]}""");
+        (await _store.ReadAccessAsync(-1, takesChanges: false, Ct))!.ById[Rule.IdOf(acl)].ShouldBe(new Rule(acl).Format()[..^1] + ""","copiedFor":["copy"]}""");
     }
 
     public ValueTask DisposeAsync() => _access.DisposeAsync();
@@ -212,7 +212,7 @@ public sealed class AclFollowerTests : IAsyncDisposable
     }
 
     private async Task ShouldHaveAsync(params string[] expected) =>
-        AccessRules.Read((await _store.ReadAccessAsync(-1, Ct))!).Acls.All.ShouldBe(expected.Select(Parse), ignoreOrder: true);
+        AccessRules.Read((await _store.ReadAccessAsync(-1, takesChanges: false, Ct))!).Acls.All.ShouldBe(expected.Select(Parse), ignoreOrder: true);
 
     public class ScriptedMirrors : DispatchProxy
     {

@@ -160,6 +160,26 @@ public sealed class ReclaimerTests
     }
 
     [Theory]
+    [InlineData(OffsetQuery.ByTimestamp)]
+    [InlineData(OffsetQuery.MaxTimestamp)]
+    public async Task A_search_by_time_follows_a_row_whose_object_has_just_gone(OffsetQuery query)
+    {
+        await using EngineRig rig = await EngineRig.StartAsync(MergeRig.ByHand);
+        TopicDescription topic = await rig.CreateTopicAsync(durability: Durability.Object);
+        await rig.FillAsync(topic, 3);
+        await rig.RestartAsync();
+        rig.Metadata.AfterList = async () =>
+        {
+            await rig.MergeAsync();
+            await rig.CollectAsync();
+        };
+
+        OffsetResult found = await rig.Broker.Partitions.FindOffsetAsync(new(topic.Id, 0), query, 1000, ReadConsistency.Strong, Ct);
+
+        (found.Offset, rig.Segments().Count, rig.Read("streamhouse.damaged_objects")).ShouldBe((0, 1, 0));
+    }
+
+    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task An_object_that_is_moved_and_deleted_during_a_merge_or_a_compaction_is_not_damaged(bool compacts)

@@ -57,20 +57,38 @@ public abstract class SettingStoreContract : MetadataStoreContract
     }
 
     [Fact]
+    public async Task A_process_reads_only_the_changed_rules_if_each_version_has_noted_them()
+    {
+        var rules = (IAccessStore)Store;
+        await rules.TryChangeAccessAsync(0, new Dictionary<string, string?> { ["a"] = "1", ["b"] = "2", ["c"] = "3" }, Ct);
+        await rules.TryChangeAccessAsync(1, new Dictionary<string, string?> { ["a"] = "4" }, Ct);
+        await rules.TryChangeAccessAsync(2, new Dictionary<string, string?> { ["b"] = null }, Ct);
+
+        (await rules.ReadAccessAsync(1, takesChanges: true, Ct))!.Changed.ShouldBe(new Dictionary<string, string?> { ["a"] = "4", ["b"] = null }, true);
+        (await rules.ReadAccessAsync(1, takesChanges: null, Ct))!.ById.Count.ShouldBe(2, "an older server takes the answer for all rules");
+        (await Store.ReadSettingsAsync(Ct)).ShouldBeEmpty();
+
+        // An older server notes no changes.
+        await Sql.WriteAsync(s => s.Execute("UPDATE access_version SET version = 4") + s.Execute("DELETE FROM access_rules WHERE id = 'c'"), Ct);
+        await rules.TryChangeAccessAsync(4, new Dictionary<string, string?> { ["a"] = "5" }, Ct);
+        (await rules.ReadAccessAsync(3, takesChanges: true, Ct))!.ById.ShouldBe(new Dictionary<string, string> { ["a"] = "5" });
+    }
+
+    [Fact]
     public async Task Access_rules_change_only_from_the_version_that_the_writer_knows()
     {
         var rules = (IAccessStore)Store;
-        (await rules.ReadAccessAsync(0, Ct)).ShouldBeNull();
+        (await rules.ReadAccessAsync(0, takesChanges: false, Ct)).ShouldBeNull();
 
         (await rules.TryChangeAccessAsync(0, new Dictionary<string, string?> { ["a"] = "1", ["b"] = "2" }, Ct)).ShouldBeTrue();
         (await rules.TryChangeAccessAsync(0, new Dictionary<string, string?> { ["c"] = "late" }, Ct)).ShouldBeFalse();
         (await rules.TryChangeAccessAsync(1, new Dictionary<string, string?> { ["a"] = "3", ["b"] = null }, Ct)).ShouldBeTrue();
         (await rules.TryChangeAccessAsync(2, new Dictionary<string, string?> { ["missing"] = null }, Ct)).ShouldBeTrue();
 
-        AccessDocuments stored = (await rules.ReadAccessAsync(0, Ct)).ShouldNotBeNull();
+        AccessDocuments stored = (await rules.ReadAccessAsync(0, takesChanges: false, Ct)).ShouldNotBeNull();
         stored.Version.ShouldBe(3);
         stored.ById.ShouldBe(new Dictionary<string, string> { ["a"] = "3" });
-        (await rules.ReadAccessAsync(3, Ct)).ShouldBeNull();
+        (await rules.ReadAccessAsync(3, takesChanges: false, Ct)).ShouldBeNull();
     }
 
     [Fact]

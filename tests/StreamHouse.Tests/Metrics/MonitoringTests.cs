@@ -20,6 +20,23 @@ public sealed class MonitoringTests
     [Fact]
     public async Task Promtool_accepts_the_series_of_lag() => (await PromTool.CheckAsync(await CheckLagAsync())).ShouldBeEmpty();
 
+    [Fact]
+    public async Task Status_and_history_count_the_lag_of_every_page_of_offsets()
+    {
+        const int Partitions = 100, Groups = 102;
+        await using EngineRig rig = await EngineRig.StartAsync();
+        TopicDescription topic = await rig.CreateTopicAsync(partitions: Partitions);
+        await rig.AppendAsync(topic, "a", "b", "c");
+        await Task.WhenAll(Enumerable.Range(100, Groups).Select(group => rig.Store.CommitOffsetsAsync(
+            $"g{group}", [.. Enumerable.Range(0, Partitions).Select(p => new GroupOffset(new(topic.Id, p), group == 201 ? 0 : 2, 0, null, default))], Ct)));
+        (await rig.Store.ReadOffsetPageAsync("", Ct)).Next.ShouldNotBeNull();
+
+        await rig.Broker.Monitor.MeasureLagAsync(Ct);
+
+        (await rig.Broker.Server.MeasureUsageAsync(Ct)).Lag.ShouldBe(new GroupLag(Groups + 2, "g201", 3));
+        ((string[])["g100", "g201"]).Select(group => rig.Broker.Server.ReadLagHistory(group, [], static _ => true).Total.Single()).ShouldBe([1, 3]);
+    }
+
     private static async Task<string> CheckLagAsync()
     {
         await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with { Metrics = new MetricsOptions { SeriesMax = 2 } });

@@ -196,6 +196,32 @@ public sealed class AppendByReferenceTests : ReferenceRig
     }
 
     [Fact]
+    public async Task After_a_long_pause_of_the_API_server_the_leader_stores_the_batches_itself()
+    {
+        ApiPuts.Before = _ => Task.FromResult(Clock.Shift = TimeSpan.FromHours(2));
+
+        (await AppendAsync(0)).BaseOffset.ShouldBe(0);
+
+        (await SlicesAsync()).ShouldBe([(1, false)]);
+    }
+
+    [Fact]
+    public async Task A_leader_does_not_commit_a_reference_that_has_waited_for_long()
+    {
+        TaskCompletionSource commits = HoldCommits();
+        Task<AppendResult> first = AppendAsync(0);
+        await Eventually.TrueAsync(() => Agent.Metadata.Commits.Count == 1);
+        Task<AppendResult> second = AppendAsync(1);
+        await UntilSequencedAsync(2);
+
+        Clock.Shift = TimeSpan.FromHours(2);
+        commits.SetResult();
+
+        ((await first).Error, (await second).Error).ShouldBe((BrokerErrorCode.None, BrokerErrorCode.TimedOut));
+        (await SlicesAsync()).ShouldBe([(1, true)]);
+    }
+
+    [Fact]
     public async Task A_hand_over_waits_for_the_commit_of_a_reference()
     {
         await Api.Broker.Cluster.Admin.MoveAsync(Partition, "a", Ct);

@@ -7,6 +7,7 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Remote;
 
@@ -25,6 +26,9 @@ public abstract class ReferenceRig : IAsyncLifetime
     /// <summary>The PUTs of segments by the API server.</summary>
     private protected HookedPuts ApiPuts { get; private set; } = null!;
 
+    /// <summary>The clock of all servers.</summary>
+    private protected ShiftedClock Clock { get; } = new();
+
     protected TopicPartition Partition { get; private set; }
 
     public async ValueTask InitializeAsync()
@@ -35,6 +39,7 @@ public abstract class ReferenceRig : IAsyncLifetime
             Merging = new MergeOptions { Interval = TimeSpan.FromDays(1), ObjectsMin = 2 },
             Tail = new TailOptions { UntieredBytesMax = 16 << 20, WaitingBytesMax = 1 << 20, WaitTimeout = TimeSpan.FromMinutes(1) },
         };
+        Rig.WrapPorts = ports => ports with { Clock = Clock };
         Agent = await Rig.AddAsync("a", objects: AgentPuts = new HookedPuts(Rig.Objects));
         Api = await Rig.AddAsync("api", capacity: 0, objects: ApiPuts = new HookedPuts(Rig.Objects), byReference: true);
         await CreateTopicAsync("t", TopicConfig.Default);
@@ -146,5 +151,20 @@ public abstract class ReferenceRig : IAsyncLifetime
         public Task DeleteAsync(string key, CancellationToken ct) => inner.DeleteAsync(key, ct);
 
         public Task CheckAsync(CancellationToken ct) => inner.CheckAsync(ct);
+    }
+
+    /// <summary>A clock whose date can leap, while its timers go on as before.</summary>
+    private protected sealed class ShiftedClock : TimeProvider
+    {
+        public TimeSpan Shift { get; set; }
+
+        public override long TimestampFrequency => PacedClock.Instance.TimestampFrequency;
+
+        public override DateTimeOffset GetUtcNow() => PacedClock.Instance.GetUtcNow() + Shift;
+
+        public override long GetTimestamp() => PacedClock.Instance.GetTimestamp();
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            PacedClock.Instance.CreateTimer(callback, state, dueTime, period);
     }
 }

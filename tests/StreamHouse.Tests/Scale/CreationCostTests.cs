@@ -9,10 +9,15 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Registry.Catalogs;
 using StreamHouse.Registry.Parsing;
 using StreamHouse.Schemas.Model;
+using StreamHouse.Services.Security.Limits;
+using StreamHouse.Services.Security.Rights;
+using StreamHouse.Services.Security.Rules;
+using StreamHouse.Services.Security.Users;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
 using StreamHouse.Tests.Leases;
+using StreamHouse.Tests.Security;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Scale;
@@ -66,6 +71,82 @@ public sealed class CreationCostTests(ITestOutputHelper output)
     public void Topics_of_a_fleet() => SharedRig.Run(rig => CompareAsync(
         rig.Store, number => rig.Broker.TopicAdmin.CreateAsync($"app.t{number}", 4, Durability.Object, TopicConfig.Default, Ct)));
 
+    [Fact]
+    public void Quorum_topics() => SharedRig.Run(
+        rig => CompareAsync(rig.Store, async number =>
+        {
+            TopicDescription topic = await CreateQuorumAsync(rig, $"app.t{number}");
+            rig.Broker.Partitions.Describe(topic.Id).ShouldAllBe(partition => partition.Online);
+        }),
+        replicas: new LoneReplicaHost());
+
+    [Theory]
+    [InlineData(Durability.Object)]
+    [InlineData(Durability.Quorum)]
+    public void Deleted_topics(Durability durability)
+    {
+        LoneReplicaHost host = new();
+        SharedRig.Run(
+            rig => CompareAsync(rig.Store, async number =>
+            {
+                await CreateAsync(rig, $"app.t{number}");
+                await rig.Broker.TopicAdmin.DeleteAsync((await CreateAsync(rig, $"app.gone{number}")).Id, Ct);
+                await rig.AdvanceUntilAsync(() => host.Running == (durability == Durability.Quorum ? 2 * (number + 1) : 0));
+            }),
+            replicas: host);
+
+        Task<TopicDescription> CreateAsync(SharedRig rig, string name) => durability == Durability.Quorum
+            ? CreateQuorumAsync(rig, name) : rig.Broker.TopicAdmin.CreateAsync(name, 2, durability, TopicConfig.Default, Ct);
+    }
+
+    [Fact]
+    public void Deleted_topics_of_one_server() => Compare(static async (rig, number) =>
+    {
+        await rig.CreateTopicAsync($"app.t{number}");
+        await rig.Broker.TopicAdmin.DeleteAsync((await rig.CreateTopicAsync($"app.gone{number}")).Id, Ct);
+    });
+
+    [Theory]
+    [InlineData("ACL")]
+    [InlineData("user")]
+    [InlineData("quota")]
+    public void Rules(string kind) => OneThread.Simulate(async () =>
+    {
+        await using SqlMetadataStore store = await SqlMetadataStore.OpenInMemoryAsync(TimeProvider.System, Ct);
+        using RuleKeeper keeper = new(store);
+        using RuleKeeper follower = new(store);
+        var model = User.WithPassword("model", "a password");
+
+        // The journal is full from the start, and each change then removes one of its rows.
+        for (int i = 0; i <= SettingJournal.VersionsMax; i++)
+        {
+            await keeper.ChangeAsync((_, changes) => changes.Put(model), Ct);
+        }
+        await CompareAsync(store, ChangeAsync, growthPercent: 35);
+
+        (follower.Current.Acls.All.Count + follower.Current.Users.Count + follower.Current.Quotas.All.Count).ShouldBe((10 * Few) + 1);
+
+        async Task ChangeAsync(int number)
+        {
+            await keeper.ChangeAsync((_, changes) => Put(changes, $"n{number}", number), Ct);
+            await follower.ReadAsync(Ct);
+        }
+
+        void Put(RuleChanges changes, string name, int number)
+        {
+            Action put = kind switch
+            {
+                "ACL" => () => changes.Put(SecuredRig.Allow(name, AclOperation.Read, ResourceType.Topic, name)),
+                "user" => () => changes.Put(model with { Name = name, Id = new Guid(number + 1, 0, 0, new byte[8]) }),
+                _ => () => changes.Put(new Quota(new(name), new Dictionary<string, double> { [QuotaKind.FetchedBytes.Name] = 1 })),
+            };
+            put();
+        }
+    });
+
+    private static async Task<TopicDescription> CreateQuorumAsync(SharedRig rig, string name) =>
+        (await rig.Broker.TopicAdmin.CreateAsync(name, 2, Durability.Quorum, TopicConfig.Default, new ReplicaRequest(1), dryRun: false, Ct)).Topic;
+
     private void Compare(Func<EngineRig, int, Task> create) => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with { Groups = new() { InitialRebalanceDelay = TimeSpan.Zero } });
@@ -73,7 +154,8 @@ public sealed class CreationCostTests(ITestOutputHelper output)
         await CompareAsync((SqlMetadataStore)rig.Store, number => create(rig, number));
     });
 
-    private async Task CompareAsync(SqlMetadataStore store, Func<int, Task> create)
+    // A change of a sorted tree copies one path. That shows where little else is allocated.
+    private async Task CompareAsync(SqlMetadataStore store, Func<int, Task> create, int growthPercent = 10)
     {
         (long steps, int created, ClusterView view) = (0, 0, ClusterView.Unknown);
         await store.Executor.WriteAsync(CountSteps, Ct);
@@ -82,7 +164,7 @@ public sealed class CreationCostTests(ITestOutputHelper output)
 
         output.WriteLine($"Instructions of SQLite and allocated bytes: {few} among {Few}, and {many} among {10 * Few}");
         many.Steps.ShouldBeInRange(1, few.Steps * 11 / 10, "instructions of SQLite");
-        many.Bytes.ShouldBeLessThan(few.Bytes * 11 / 10, "allocated bytes");
+        many.Bytes.ShouldBeLessThan(few.Bytes * (100 + growthPercent) / 100, "allocated bytes");
 
         // The cheapest of several counts, because collections grow in steps.
         async Task<(long, long)> MeasureAsync(int count)

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using StreamHouse.Contracts;
@@ -11,6 +12,32 @@ namespace StreamHouse.Tests.Security;
 public sealed class RuleKeeperTests
 {
     private readonly MemoryAccessStore _store = new();
+
+    [Fact]
+    public void Changed_and_removed_rules_leave_nothing_behind()
+    {
+        var ann = User.WithPassword("ann", "a password");
+        (Quota plain, Quota mapped) = (Rate("10.0.0.1", 1), Rate("::ffff:10.0.0.1", 2));
+        AccessRules rules = Apply(AccessRules.None, changes => changes.Put(ann), changes => changes.Put(plain), changes => changes.Put(mapped));
+
+        rules = Apply(rules, changes => changes.Put(ann with { Credentials = [ann.Credentials[1]] }), changes => changes.Put(plain with { Values = None() }));
+        ann.Credentials.Select(c => rules.CredentialsOf(c.Mechanism).Count).ShouldBe([0, 1]);
+        rules.Quotas.FindConnectionRate(IPAddress.Parse("10.0.0.1")).ShouldBe(2);
+
+        rules = Apply(rules, changes => changes.Put(ann with { Credentials = [] }), changes => changes.Put(mapped with { Values = None() }));
+        (rules.Users.Count, rules.Quotas.All.Count, rules.CredentialsOf(ann.Credentials[1].Mechanism).Count).ShouldBe((0, 0, 0));
+
+        static Dictionary<string, double> None() => [];
+
+        static Quota Rate(string ip, double rate) => new(new(Ip: ip), new Dictionary<string, double> { [QuotaKind.Connections.Name] = rate });
+
+        static AccessRules Apply(AccessRules rules, params Action<RuleChanges>[] puts)
+        {
+            RuleChanges changes = new();
+            Array.ForEach(puts, put => put(changes));
+            return rules.Apply(changes);
+        }
+    }
 
     [Fact]
     public async Task Servers_that_change_rules_at_the_same_time_lose_none()
@@ -62,7 +89,7 @@ public sealed class RuleKeeperTests
 
         await AddAsync(keeper, "t\0\"");
 
-        (await _store.ReadAccessAsync(0, Ct))!.ById.Count.ShouldBe(2);
+        (await _store.ReadAccessAsync(0, takesChanges: false, Ct))!.ById.Count.ShouldBe(2);
         (await new RuleKeeper(_store).ReadAsync(Ct)).Acls.All.Single().Name.ShouldBe("t\0\"");
     }
 

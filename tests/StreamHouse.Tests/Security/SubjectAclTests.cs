@@ -151,7 +151,7 @@ public sealed class SubjectAclTests : IAsyncLifetime
     {
         await _rig.Rules.AddAclsAsync([OnSubject], Ct);
 
-        AccessDocuments stored = (await ((IAccessStore)_rig.Engine.Store).ReadAccessAsync(-1, Ct))!;
+        AccessDocuments stored = (await ((IAccessStore)_rig.Engine.Store).ReadAccessAsync(-1, takesChanges: false, Ct))!;
 
         JsonElement document = JsonElement.Parse(stored.ById[Rule.IdOf(OnSubject)]);
         document.EnumerateObject().Select(member => member.Name).ShouldBe(["subjectAcl", "isByHand"]);

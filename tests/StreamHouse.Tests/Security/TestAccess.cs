@@ -35,7 +35,7 @@ internal sealed class MemoryAccessStore : IAccessStore
     /// <summary>Runs after each read and each change, before its answer. It may wait or throw.</summary>
     public Func<string, Task> BeforeAnswer { get; set; } = _ => Task.CompletedTask;
 
-    public async Task<AccessDocuments?> ReadAccessAsync(long knownVersion, CancellationToken ct)
+    public async Task<AccessDocuments?> ReadAccessAsync(long knownVersion, bool? takesChanges, CancellationToken ct)
     {
         AccessDocuments stored = Volatile.Read(ref _stored);
         await BeforeAnswer("read");

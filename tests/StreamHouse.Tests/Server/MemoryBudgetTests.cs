@@ -75,8 +75,11 @@ public sealed class MemoryBudgetTests(ITestOutputHelper output)
         LimitOf(setting, HeapOf(2048)).ShouldBe(LimitOf(setting, HeapOf(65_536)));
 
     [Fact]
-    public void A_small_server_takes_the_largest_request_of_Kafkas_clients() =>
+    public void A_small_server_takes_the_largest_request_of_Kafkas_clients_but_not_whole()
+    {
         MemoryShares.DefaultOf(ProgramFeatures.Settings.Find("Kafka:RequestBytesMax")!, 192 << 20, HeapOf(512)).ShouldBeNull();
+        MemoryShares.DefaultOf(ProgramFeatures.Settings.Find("Kafka:WholeRequestBytesMax")!, 192 << 20, HeapOf(512)).ShouldBe(12 << 20);
+    }
 
     [Fact]
     public void A_large_process_has_the_documented_defaults()

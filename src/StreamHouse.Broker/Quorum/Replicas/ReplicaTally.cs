@@ -26,6 +26,10 @@ internal sealed class ReplicaTally
                 _alike.Clear();
                 _keys.Clear();
             }
+            foreach (DeletedRow row in view.RowsDeletedSince(_counted) ?? [])
+            {
+                Remove(row.Partition);
+            }
             foreach (Lease row in changed ?? view.Leases)
             {
                 Remove(row.Partition);

@@ -16,6 +16,9 @@ internal sealed class ReplicaTable(QuorumServices services, IReplicaStore store)
     private readonly ConcurrentDictionary<long, (ReplicaDriver Driver, Task Loop)> _running = new();
     private readonly Dictionary<long, ReplicaLabel> _tombstones = [];
     private readonly HashSet<TopicId> _unknownTopics = [];
+
+    // The groups that no row names, but that must stay until their topics are deleted.
+    private long[] _outdated = [];
     private ClusterView _followed = ClusterView.Unknown;
     private long _followedBytes;
 
@@ -81,9 +84,13 @@ internal sealed class ReplicaTable(QuorumServices services, IReplicaStore store)
         {
             WakeLeaders();
         }
-        if (changed is null)
+        if (view.RowsDeletedSince(before.Step) is not { } deleted)
         {
-            await RemoveOutdatedAsync(view, ct);
+            await RemoveOutdatedAsync(view, All.Select(d => d.Replica.Label).Concat(_tombstones.Values), ct);
+        }
+        else if (deleted.Count > 0)
+        {
+            await RemoveOutdatedAsync(view, deleted.Select(row => row.GroupId).Union(_outdated).SelectMany(LabelsOf), ct);
         }
         if (corrections.Count > 0)
         {
@@ -142,10 +149,9 @@ internal sealed class ReplicaTable(QuorumServices services, IReplicaStore store)
     }
 
     // Removes the groups of deleted topics, and those that a recovery has replaced.
-    private async Task RemoveOutdatedAsync(ClusterView view, CancellationToken ct)
+    private async Task RemoveOutdatedAsync(ClusterView view, IEnumerable<ReplicaLabel> doubted, CancellationToken ct)
     {
-        List<ReplicaLabel> outdated =
-            [.. All.Select(d => d.Replica.Label).Concat(_tombstones.Values).Where(l => view.FindLease(l.Partition)?.GroupId != l.Group)];
+        List<ReplicaLabel> outdated = [.. doubted.Where(l => view.FindLease(l.Partition)?.GroupId != l.Group)];
         outdated.ForEach(label => Find(label.Group)?.Replica.Changed.Set());
         TopicId[] missing = [.. outdated.Select(l => l.Partition.Topic).Where(topic => !view.Topics.ContainsKey(topic)).Except(_unknownTopics)];
         HashSet<TopicId> deleted = missing.Length == 0 ? [] : [.. await store.FilterDeletedTopicsAsync(missing, ct)];
@@ -159,7 +165,11 @@ internal sealed class ReplicaTable(QuorumServices services, IReplicaStore store)
                 Remove(label, leavesTombstone: isReplaced);
             }
         }
+        _outdated = [.. outdated.Select(label => label.Group).Where(group => LabelsOf(group).Length > 0)];
     }
+
+    private ReplicaLabel[] LabelsOf(long group) =>
+        Find(group) is { } driver ? [driver.Replica.Label] : _tombstones.TryGetValue(group, out ReplicaLabel label) ? [label] : [];
 
     private void SetAddresses(ClusterView view) =>
         services.Host.SetAddresses(view.Holders.Where(h => h.Id != Holder).ToDictionary(h => h.Id, h => (h.AgentId, h.Address)));

@@ -28,7 +28,7 @@ internal sealed class ChunkReader(IBroker broker, Caller caller, TopicDescriptio
     // A batch of hostile values can take any time to decode or to match, and other requests wait for their turn meanwhile.
     private static readonly TimeSpan BatchTimeMax = TimeSpan.FromSeconds(20);
 
-    private readonly RecordBatchReader _reader = ServerReaders.OfLogs(broker.Server.Limits.DecompressedBatchBytesMax);
+    public RecordBatchReader Reader { private get; init; } = ServerReaders.OfLogs(broker.Server.Limits.DecompressedBatchBytesMax);
 
     /// <summary>Fetches once, and visits the records.</summary>
     /// <param name="partition">The partition.</param>
@@ -61,7 +61,7 @@ internal sealed class ChunkReader(IBroker broker, Caller caller, TopicDescriptio
                 }
                 finally
                 {
-                    _reader.Clear();
+                    Reader.Clear();
                 }
             }
         }
@@ -101,11 +101,12 @@ internal sealed class ChunkReader(IBroker broker, Caller caller, TopicDescriptio
         }
     }
 
-    public void Dispose() => _reader.Dispose();
+    public void Dispose() => Reader.Dispose();
 
     private Chunk Visit(PartitionFetch fetch, long offset, OffsetRange range, RecordVisitor visit)
     {
         long began = clock.GetTimestamp();
+        TimeSpan waited = TimeSpan.Zero;
         (long first, long next, long bytes) = (offset, offset, 0);
         using FetchedBytes fetched = new(fetch);
         RecordBatchWalker batches = new(fetched.Memory.Span);
@@ -118,21 +119,29 @@ internal sealed class ChunkReader(IBroker broker, Caller caller, TopicDescriptio
             first = Math.Clamp(batch.BaseOffset, range.From, first);
             if (!filter.Hides(batch))
             {
-                ThrowIfDamaged(_reader.TryOpen(batch.Bytes, out RecordReader records), fetch, batch.BaseOffset);
+                ThrowIfDamaged(Reader.TryOpen(batch.Bytes, out RecordReader records), fetch, batch.BaseOffset);
                 bytes += records.PayloadBytes;
+                long opened = clock.GetTimestamp();
                 for (int count = 1; records.Read() && records.Current.Offset < range.To; count++)
                 {
                     if (records.Current.Offset >= range.From && !visit(records.Current))
                     {
                         return new Chunk(first, records.Current.Offset + 1, bytes, clock.GetElapsedTime(began));
                     }
-                    if (count % 16 == 1 && clock.GetElapsedTime(began) > BatchTimeMax)
+                    if (count % 16 == 1 && clock.GetElapsedTime(began) - waited > BatchTimeMax)
                     {
                         throw new BrokerException(
                             BrokerErrorCode.InvalidRequest,
                             $"The records at offset {batch.BaseOffset} of partition {fetch.Partition.Partition} take too long to search.");
                     }
                     ct.ThrowIfCancellationRequested();
+                    if (Reader.IsInTheWay && clock.GetElapsedTime(opened) >= Time)
+                    {
+                        long left = clock.GetTimestamp();
+                        records = GiveWay(batch.Bytes, count);
+                        opened = clock.GetTimestamp();
+                        waited += clock.GetElapsedTime(left, opened);
+                    }
                 }
                 ThrowIfDamaged(records.Error, fetch, batch.BaseOffset);
             }
@@ -140,6 +149,17 @@ internal sealed class ChunkReader(IBroker broker, Caller caller, TopicDescriptio
         }
         ThrowIfDamaged(batches.Error, fetch, next);
         return new Chunk(first, next, bytes, clock.GetElapsedTime(began));
+    }
+
+    // Ends the turn for unpacking, and waits behind the other readers for the next one.
+    private RecordReader GiveWay(ReadOnlySpan<byte> batch, int recordsRead)
+    {
+        RecordReader records = Reader.Open(batch);
+        for (int i = 0; i < recordsRead; i++)
+        {
+            records.Read();
+        }
+        return records;
     }
 
     private static void ThrowIfDamaged(RecordBatchError error, PartitionFetch fetch, long offset)

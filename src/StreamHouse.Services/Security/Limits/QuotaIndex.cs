@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Net;
 
 namespace StreamHouse.Services.Security.Limits;
@@ -19,21 +20,35 @@ internal sealed class QuotaIndex
         (Part.Default, Part.Absent), (Part.Absent, Part.Own), (Part.Absent, Part.Default),
     ];
 
-    private readonly Dictionary<(string Kind, QuotaEntity Entity), double> _rates = [];
-    private readonly HashSet<string> _kinds = [];
+    // Several entities can spell one address in different ways. The first of them that has a kind counts.
+    private readonly ImmutableDictionary<QuotaEntity, Quota[]> _quotas = [];
+    private readonly ImmutableDictionary<string, int> _kinds = [];
 
-    public QuotaIndex(IReadOnlyList<Quota> quotas)
+    public QuotaIndex(IEnumerable<Quota> quotas)
+        : this(null, [], quotas)
     {
-        All = quotas;
-        foreach (Quota quota in quotas)
+    }
+
+    private QuotaIndex(QuotaIndex? former, IEnumerable<Quota> removed, IEnumerable<Quota> added)
+    {
+        var quotas = (former ?? this)._quotas.ToBuilder();
+        var kinds = (former ?? this)._kinds.ToBuilder();
+        foreach ((Quota quota, int count) in removed.Select(q => (q, -1)).Concat(added.Select(q => (q, 1))))
         {
             QuotaEntity entity = IPAddress.TryParse(quota.Entity.Ip, out IPAddress? ip) ? new(Ip: ip.Unmapped().ToString()) : quota.Entity;
-            foreach ((string kind, double rate) in quota.Values)
+            IEnumerable<Quota> others = quotas.GetValueOrDefault(entity, []).Where(q => q.Entity != quota.Entity);
+            Quota[] alike = [.. (count > 0 ? others.Append(quota) : others).OrderBy(q => q.Entity.Ip, StringComparer.Ordinal)];
+            quotas.Remove(entity);
+            if (alike.Length > 0)
             {
-                _rates[(kind, entity)] = rate;
-                _kinds.Add(kind);
+                quotas[entity] = alike;
+            }
+            foreach (string kind in quota.Values.Keys)
+            {
+                kinds[kind] = kinds.GetValueOrDefault(kind) + count;
             }
         }
+        (_quotas, _kinds) = (quotas.ToImmutable(), kinds.ToImmutable());
     }
 
     private enum Part
@@ -43,12 +58,19 @@ internal sealed class QuotaIndex
         Own,
     }
 
-    public IReadOnlyList<Quota> All { get; }
+    public IReadOnlyList<Quota> All => field ??=
+    [
+        .. _quotas.Values.SelectMany(alike => alike).OrderBy(q => q.Entity.User, StringComparer.Ordinal)
+            .ThenBy(q => q.Entity.ClientId, StringComparer.Ordinal).ThenBy(q => q.Entity.Ip, StringComparer.Ordinal),
+    ];
+
+    /// <summary>Returns the index after the quotas of an entity were added, changed or removed. It shares most of its memory with this one.</summary>
+    public QuotaIndex Replace(Quota? old, Quota? next) => (old ?? next) is null ? this : new(this, old is null ? [] : [old], next is null ? [] : [next]);
 
     /// <summary>Finds the quota that applies to a client, by its user's name or else by the alias. Null if there is none.</summary>
     public QuotaBucket? Find(QuotaKind kind, string user, string clientId, string? alias = null)
     {
-        if (_kinds.Count == 0 || !_kinds.Contains(kind.Name))
+        if (_quotas.IsEmpty || _kinds.GetValueOrDefault(kind.Name) == 0)
         {
             return null;
         }
@@ -56,9 +78,9 @@ internal sealed class QuotaIndex
         {
             // A client without an id has no quota of its own. Its empty name would be taken for the default.
             if ((ofClient != Part.Own || clientId.Length > 0)
-                && (_rates.TryGetValue((kind.Name, new QuotaEntity(NameOf(ofUser, user), NameOf(ofClient, clientId))), out double rate)
+                && (TryFind(kind.Name, new QuotaEntity(NameOf(ofUser, user), NameOf(ofClient, clientId)), out double rate)
                     || (ofUser == Part.Own && alias is not null
-                        && _rates.TryGetValue((kind.Name, new QuotaEntity(alias, NameOf(ofClient, clientId))), out rate))))
+                        && TryFind(kind.Name, new QuotaEntity(alias, NameOf(ofClient, clientId)), out rate))))
             {
                 return new QuotaBucket(kind.Name, ofUser == Part.Absent ? null : user, ofClient == Part.Absent ? null : clientId, rate);
             }
@@ -68,8 +90,21 @@ internal sealed class QuotaIndex
 
     /// <summary>Finds the quota of new connections from an address. Null if there is none.</summary>
     public double? FindConnectionRate(IPAddress address) =>
-        _rates.TryGetValue((QuotaKind.Connections.Name, new QuotaEntity(Ip: address.ToString())), out double rate)
-        || _rates.TryGetValue((QuotaKind.Connections.Name, new QuotaEntity(Ip: QuotaEntity.Default)), out rate) ? rate : null;
+        TryFind(QuotaKind.Connections.Name, new QuotaEntity(Ip: address.ToString()), out double rate)
+        || TryFind(QuotaKind.Connections.Name, new QuotaEntity(Ip: QuotaEntity.Default), out rate) ? rate : null;
+
+    private bool TryFind(string kind, QuotaEntity entity, out double rate)
+    {
+        foreach (Quota quota in _quotas.GetValueOrDefault(entity, []))
+        {
+            if (quota.Values.TryGetValue(kind, out rate))
+            {
+                return true;
+            }
+        }
+        rate = 0;
+        return false;
+    }
 
     private static string? NameOf(Part part, string own) => part == Part.Own ? own : part == Part.Default ? QuotaEntity.Default : null;
 }

@@ -64,7 +64,7 @@ internal sealed class Authenticator : IDisposable
     {
         AccessRules rules = _rules.Current;
         ScramMechanism imitated = mechanism ?? ScramMechanism.Sha256;
-        ScramCredential decoy = ScramCredential.Decoy(imitated, user, rules.Secret!, rules.Credentials[imitated]);
+        ScramCredential decoy = ScramCredential.Decoy(imitated, user, rules.Secret!, rules.CredentialsOf(imitated));
         User? found = rules.Users.GetValueOrDefault(user);
         return (mechanism is { } wanted ? found?.Find(wanted) : found?.Credentials[0]) ?? decoy;
     }

@@ -11,59 +11,79 @@ namespace StreamHouse.Services.Security.Rules;
 /// <summary>All users, ACLs and quotas of the cluster at one version. Immutable.</summary>
 internal sealed class AccessRules
 {
-    // Every server reads all documents after each change.
+    // Every server keeps all documents in memory.
     private const long RecordCharsMax = 8 << 20;
 
-    // ACLs are many, and change one by one. So they are apart, and such a change shares all else with the former rules.
-    private readonly ImmutableDictionary<string, Rule> _aclsById;
-    private readonly Dictionary<string, Rule> _byId;
+    // Rules are many, and change one by one. So each version shares most of its memory with the former one.
+    private readonly ImmutableDictionary<string, Rule> _aclsById = [];
+    private readonly ImmutableSortedDictionary<string, Rule> _byId = Empty<Rule>();
+    private readonly ImmutableSortedDictionary<string, User> _users = Empty<User>();
+    private readonly ImmutableSortedDictionary<string, RecordRules> _records = Empty<RecordRules>();
+    private readonly ImmutableSortedDictionary<string, Logouts> _logouts = Empty<Logouts>();
 
-    private AccessRules(long version, ImmutableDictionary<string, Rule> aclsById, AclIndex acls, Dictionary<string, Rule> byId, AccessRules? former)
+    private AccessRules()
     {
-        (Version, _aclsById, Acls, _byId) = (version, aclsById, acls, byId);
-        if (former?._byId == byId)
+    }
+
+    private AccessRules(AccessRules former, long version, IEnumerable<KeyValuePair<string, Rule?>> changes)
+    {
+        (Version, _byId, _users, _records, _logouts) = (version, former._byId, former._users, former._records, former._logouts);
+        (Quotas, Credentials) = (former.Quotas, former.Credentials);
+        ImmutableDictionary<string, Rule>.Builder acls = former._aclsById.ToBuilder();
+        (List<Acl> added, List<Acl> removed) = ([], []);
+        foreach ((string id, Rule? rule) in changes)
         {
-            (Quotas, Users, Records) = (former.Quotas, former.Users, former.Records);
-            (MaskedTopics, Logouts, Credentials) = (former.MaskedTopics, former.Logouts, former.Credentials);
-            return;
+            if (AclOf(rule) is { } acl)
+            {
+                acls[id] = rule!;
+                added.Add(acl);
+            }
+            else if (rule is null && acls.Remove(id, out Rule? revoked))
+            {
+                removed.Add(AclOf(revoked)!);
+            }
+            else
+            {
+                Rule? old = _byId.GetValueOrDefault(id);
+                _byId = Replace(_byId, old, rule, _ => id);
+                _users = Replace(_users, old?.User, rule?.User, static user => user.Name);
+                _records = Replace(_records, old?.Records, rule?.Records, static records => records.Topic);
+                _logouts = Replace(_logouts, old?.Logouts, rule?.Logouts, static logouts => logouts.User);
+                Quotas = Quotas.Replace(old?.Quota, rule?.Quota);
+                Credentials = Array.ConvertAll(Credentials, list => list.Replace(old?.User, rule?.User));
+            }
         }
-        Quotas = new QuotaIndex([.. byId.Values.Select(r => r.Quota).OfType<Quota>()]);
-        Users = byId.Values.Select(r => r.User).OfType<User>().ToDictionary(u => u.Name, StringComparer.Ordinal);
-        Records = byId.Values.Select(r => r.Records).OfType<RecordRules>().ToDictionary(r => r.Topic, StringComparer.Ordinal);
-        MaskedTopics = Records.Values.Where(r => r.Masks is not null).Select(r => r.Topic).ToFrozenSet(StringComparer.Ordinal);
-        Logouts = byId.Values.Select(r => r.Logouts).OfType<Logouts>().ToDictionary(l => l.User, StringComparer.Ordinal);
-        Credentials = Enum.GetValues<ScramMechanism>().ToDictionary(
-            m => m, m => Users.Values.OrderBy(u => u.Id).Select(u => u.Find(m)).OfType<ScramCredential>().ToArray());
+        (_aclsById, Acls) = (acls.ToImmutable(), former.Acls.With(added, removed));
+        MaskedTopics = _records == former._records
+            ? former.MaskedTopics
+            : _records.Values.Where(r => r.Masks is not null).Select(r => r.Topic).ToFrozenSet(StringComparer.Ordinal);
     }
 
     /// <summary>The rules of a new cluster.</summary>
-    public static AccessRules None { get; } = new(0, [], new([]), [], former: null);
+    public static AccessRules None { get; } = new();
 
     public long Version { get; }
 
     /// <summary>Differs for each instance. A cache can hold it without keeping old rules in memory.</summary>
     public object Identity { get; } = new();
 
-    public AclIndex Acls { get; }
+    public AclIndex Acls { get; } = new([]);
 
     /// <summary>The ACLs that come from the sources of mirrors, with those mirrors.</summary>
     public IReadOnlyDictionary<Acl, IReadOnlyList<string>> CopiedAcls =>
         field ??= _aclsById.Values.Where(r => r is { Acl: not null, CopiedFor: not null }).ToDictionary(r => r.Acl!, r => r.CopiedFor!);
 
-    public QuotaIndex Quotas { get; }
+    public QuotaIndex Quotas { get; } = new([]);
 
-    public IReadOnlyDictionary<string, User> Users { get; }
+    public IReadOnlyDictionary<string, User> Users => _users;
 
     /// <summary>The schemas and masks, by topic.</summary>
-    public IReadOnlyDictionary<string, RecordRules> Records { get; }
+    public IReadOnlyDictionary<string, RecordRules> Records => _records;
 
-    public FrozenSet<string> MaskedTopics { get; }
+    public FrozenSet<string> MaskedTopics { get; } = FrozenSet.Create<string>(StringComparer.Ordinal);
 
     /// <summary>The ended logins at the console, by user.</summary>
-    public IReadOnlyDictionary<string, Logouts> Logouts { get; }
-
-    /// <summary>The credentials of all users, in the same order on every server.</summary>
-    public IReadOnlyDictionary<ScramMechanism, ScramCredential[]> Credentials { get; }
+    public IReadOnlyDictionary<string, Logouts> Logouts => _logouts;
 
     /// <summary>What files have declared to <c>apply</c>.</summary>
     public IEnumerable<AppliedFile> Files => _byId.Values.Select(r => r.File).OfType<AppliedFile>();
@@ -71,8 +91,13 @@ internal sealed class AccessRules
     /// <summary>Null in a unified server that has never had logins.</summary>
     public ClusterSecret? Secret => Find(Rule.SecretId)?.Secret;
 
+    private CredentialList[] Credentials { get; } = Array.ConvertAll(Enum.GetValues<ScramMechanism>(), static m => new CredentialList(m));
+
     public static AccessRules Read(AccessDocuments stored) =>
-        None.With(stored.Version, stored.ById.Select(d => KeyValuePair.Create(d.Key, (Rule?)Rule.Parse(d.Value))));
+        new(None, stored.Version, stored.ById.Select(d => KeyValuePair.Create(d.Key, (Rule?)Rule.Parse(d.Value))));
+
+    /// <summary>Returns the credentials of all users, in the same order on every server.</summary>
+    public CredentialList CredentialsOf(ScramMechanism mechanism) => Credentials.First(list => list.Mechanism == mechanism);
 
     public Rule? Find(string id) => _byId.GetValueOrDefault(id) ?? _aclsById.GetValueOrDefault(id);
 
@@ -109,35 +134,17 @@ internal sealed class AccessRules
     }
 
     /// <summary>Returns the next version.</summary>
-    public AccessRules Apply(RuleChanges changes) => With(Version + 1, changes.ById);
+    public AccessRules Apply(RuleChanges changes) => new(this, Version + 1, changes.ById);
+
+    /// <summary>Returns the version that a store has, when it was asked for what has changed since this one.</summary>
+    public AccessRules Follow(AccessDocuments stored) => stored.Changed is { } changed
+        ? new(this, stored.Version, changed.Select(d => KeyValuePair.Create(d.Key, d.Value is null ? null : Rule.Parse(d.Value))))
+        : Read(stored);
 
     private static Acl? AclOf(Rule? rule) => rule?.Acl ?? rule?.SubjectAcl;
 
-    private AccessRules With(long version, IEnumerable<KeyValuePair<string, Rule?>> changes)
-    {
-        ImmutableDictionary<string, Rule>.Builder acls = _aclsById.ToBuilder();
-        (List<Acl> added, List<Acl> removed) = ([], []);
-        Dictionary<string, Rule>? others = null;
-        foreach ((string id, Rule? rule) in changes)
-        {
-            if (AclOf(rule) is { } acl)
-            {
-                acls[id] = rule!;
-                added.Add(acl);
-            }
-            else if (rule is not null)
-            {
-                (others ??= new(_byId))[id] = rule;
-            }
-            else if (acls.Remove(id, out Rule? former))
-            {
-                removed.Add(AclOf(former)!);
-            }
-            else
-            {
-                (others ??= new(_byId)).Remove(id);
-            }
-        }
-        return new AccessRules(version, acls.ToImmutable(), Acls.With(added, removed), others ?? _byId, this);
-    }
+    private static ImmutableSortedDictionary<string, T> Empty<T>() => ImmutableSortedDictionary.Create<string, T>(StringComparer.Ordinal);
+
+    private static ImmutableSortedDictionary<string, T> Replace<T>(ImmutableSortedDictionary<string, T> all, T? old, T? next, Func<T, string> keyOf)
+        where T : class => next is not null ? all.SetItem(keyOf(next), next) : old is not null ? all.Remove(keyOf(old)) : all;
 }

@@ -18,7 +18,7 @@ internal sealed class RuleKeeper(IAccessStore store) : IDisposable
     public async Task<AccessRules> ReadAsync(CancellationToken ct)
     {
         AccessRules known = Current;
-        return await store.ReadAccessAsync(known.Version, ct) is { } stored ? Publish(known, AccessRules.Read(stored)) : Current;
+        return await store.ReadAccessAsync(known.Version, takesChanges: true, ct) is { } stored ? Publish(known, known.Follow(stored)) : Current;
     }
 
     /// <summary>Like <see cref="ReadAsync"/>, but ignores failures of the metadata. The health checks report those.</summary>
