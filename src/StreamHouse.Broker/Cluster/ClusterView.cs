@@ -145,6 +145,10 @@ public sealed class ClusterView : IClusterView
     private IEnumerable<Lease> RowsOf(TopicId topic) =>
         Enumerable.Range(0, Topics[topic].Partitions).Select(partition => FindLease(new(topic, partition))).OfType<Lease>();
 
+    // Each read makes new dictionaries of endpoints, which never equal the former ones. No assignment depends on them.
+    private bool HasSameHolders(IReadOnlyList<ReplicaHolder> holders) =>
+        AllHolders.Count == holders.Count && AllHolders.Zip(holders, static (a, b) => a with { Endpoints = b.Endpoints } == b).All(static same => same);
+
     private bool HasSameGroupAndPin(Lease row) =>
         FindLease(row.Partition) is not { } known
         ? row is { Replicas: { SalvagedGroup: null } } or { Replicas: null, PreferredAgent: null, BalancedAgent: null }
@@ -154,6 +158,6 @@ public sealed class ClusterView : IClusterView
     // This process may serve a topic that no view has had, because it has created it. Only a walk over all finds that one after its deletion.
     private bool KeepsAssignment(ClusterChanges changes, IReadOnlyList<ClusterNode> nodes) =>
         changes.Topics.All(t => t.Durability == Durability.Quorum || (Topics.GetValueOrDefault(t.Id) ?? t).Partitions == t.Partitions)
-        && changes.DeletedTopics.All(Topics.ContainsKey) && this != Unknown && AllHolders.SequenceEqual(changes.Holders ?? [])
+        && changes.DeletedTopics.All(Topics.ContainsKey) && this != Unknown && HasSameHolders(changes.Holders ?? [])
         && changes.Leases.All(HasSameGroupAndPin) && Nodes.Count == nodes.Count && Nodes.Zip(nodes).All(HasSamePlace);
 }

@@ -122,7 +122,7 @@ public sealed class CreationCostTests(ITestOutputHelper output)
         {
             await keeper.ChangeAsync((_, changes) => changes.Put(model), Ct);
         }
-        await CompareAsync(store, ChangeAsync, growthPercent: 35);
+        await CompareAsync(store, ChangeAsync, growthPercent: 20);
 
         (follower.Current.Acls.All.Count + follower.Current.Users.Count + follower.Current.Quotas.All.Count).ShouldBe((10 * Few) + 1);
 
