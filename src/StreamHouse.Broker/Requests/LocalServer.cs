@@ -7,7 +7,6 @@ using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Insight;
-using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Requests;
