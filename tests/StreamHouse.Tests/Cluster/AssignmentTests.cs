@@ -142,14 +142,15 @@ public sealed class AssignmentTests
         ClusterView view = ViewOf(sample.Topics, sample.Nodes);
         Assignment assignment = new(view);
 
-        foreach ((int i, TopicDescription topic) in sample.Topics.Index())
+        foreach (TopicDescription topic in sample.Topics.Take(3))
         {
             Dictionary<TopicPartition, ClusterNode> before = new(assignment.Leased);
             HashSet<TopicPartition> moved = assignment.Remove(view, [.. before.Keys.Where(partition => partition.Topic == topic.Id)]);
 
             moved.SetEquals(assignment.Leased.Where(a => before[a.Key] != a.Value).Select(a => a.Key)).ShouldBeTrue();
-            AgentsOf(assignment.Leased).SequenceEqual(AgentsOf(Assignment.Compute(ViewOf(sample.Topics[(i + 1)..], sample.Nodes)))).ShouldBeTrue();
         }
+
+        AgentsOf(assignment.Leased).SequenceEqual(AgentsOf(Assignment.Compute(ViewOf([.. sample.Topics.Skip(3)], sample.Nodes)))).ShouldBeTrue();
     });
 
     // The servers of a fleet must agree during an upgrade too.

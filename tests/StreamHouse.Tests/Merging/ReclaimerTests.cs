@@ -168,6 +168,7 @@ public sealed class ReclaimerTests
         TopicDescription topic = await rig.CreateTopicAsync(durability: Durability.Object);
         await rig.FillAsync(topic, 3);
         await rig.RestartAsync();
+        string first = (await rig.RowsAsync(topic))[0].Key;
         rig.Metadata.AfterList = async () =>
         {
             await rig.MergeAsync();
@@ -176,7 +177,7 @@ public sealed class ReclaimerTests
 
         OffsetResult found = await rig.Broker.Partitions.FindOffsetAsync(new(topic.Id, 0), query, 1000, ReadConsistency.Strong, Ct);
 
-        (found.Offset, rig.Segments().Count, rig.Read("streamhouse.damaged_objects")).ShouldBe((0, 1, 0));
+        (found.Offset, rig.Segments().Contains(first), rig.Read("streamhouse.damaged_objects")).ShouldBe((0, false, 0));
     }
 
     [Theory]
