@@ -48,6 +48,7 @@ internal static class Allowances
         (2, "The default of partitions, and the counter of resets of queues", ["rows cluster_settings", "Contracts ClusterSettings.OtherRows"]),
         (32, "Schemas do not belong to topics, and stay. A run registers fewer", ["rows registry_documents"]),
         (1, "A single row", ["rows raft_cluster", "rows raft_position"]),
+        (4, "One for the shards and one for the topics. The dictionary's list of values counts them again", ["Broker Assignment._seatings"]),
         (16, "A note every two seconds, for half a minute", ["Broker RoomForecast._notes"]),
         (ServersMax, "One for each server",
         [
