@@ -41,7 +41,7 @@ public sealed class SearchTurnTests
             if (record.Offset == 0)
             {
                 other.Start();
-                SpinWait.SpinUntil(() => turns.Waiting == 1, Eventually.Limit).ShouldBeTrue();
+                Eventually.True(() => turns.Waiting == 1);
             }
             clock.Advance(ChunkReader.Time / 2);
             return true;
