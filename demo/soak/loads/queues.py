@@ -1,10 +1,11 @@
 """Workers on HTTP. One queue lasts, and others come and go."""
 
 import time
+from typing import Any
 
 from confluent_kafka import Producer
 from loads.common import Period, store
-from servers import PATIENCE, Servers, require
+from servers import PATIENCE, Fault, Servers, require
 
 LETTERS, JOBS = "shop.letters", 50
 RETENTION = {"retention.ms": 120_000}
@@ -42,20 +43,32 @@ def work_off(servers: Servers, producer: Producer, topic: str, round_number: int
     unfinished = {f"{round_number} {job}" for job in range(JOBS)}
     store(producer, topic, ((job, job.encode()) for job in unfinished))
     while unfinished:
-        require(time.monotonic() < deadline, f"The jobs {unfinished} of {topic} do not arrive.")
+        if time.monotonic() > deadline:
+            raise Fault(f"The jobs {unfinished} of {topic} do not arrive. Their queue is {servers.ask('GET', queue)}")
         records = servers.ask("POST", f"{queue}/receive?max={JOBS}&wait=1s&lock=10s", {})["records"]
         for record in records:
             require(record["value"] in unfinished, f"The finished job '{record['value']}' of {topic} has come again.")
         for outcome in ("ack", "release", "reject"):
             chosen = [record for record in records if outcome_of(record["value"], record["deliveries"]) == outcome]
-            if chosen:
-                results = servers.ask("POST", f"{queue}/{outcome}", {"receipts": [record["receipt"] for record in chosen]})["results"]
-                unfinished -= {record["value"] for record, result in zip(chosen, results, strict=True) if result["ok"] and outcome != "release"}
+            settled = settle(servers, f"{queue}/{outcome}", chosen, deadline)
+            unfinished -= settled if outcome != "release" else set()
 
         # The answer to a rejection may be lost, and a second one is refused. The queue then has no unfinished job.
         if not records and unfinished == {f"{round_number} 0"} and servers.ask("GET", queue)["lag"] == 0:
             break
     servers.ask("POST", f"{queue}/discard", {})
+
+
+def settle(servers: Servers, path: str, records: list[dict[str, Any]], deadline: float) -> set[str]:
+    """Returns the jobs whose outcome is confirmed. It repeats a receipt with a retriable error, because that may have taken effect."""
+    settled: set[str] = set()
+    while records and time.monotonic() < deadline:
+        results = servers.ask("POST", path, {"receipts": [record["receipt"] for record in records]})["results"]
+        answered = list(zip(records, results, strict=True))
+        settled |= {record["value"] for record, result in answered if result["ok"]}
+        records = [record for record, result in answered if not result["ok"] and result["error"]["retriable"]]
+        time.sleep(0.2 if records else 0)
+    return settled
 
 
 def outcome_of(job: str, deliveries: int) -> str:
