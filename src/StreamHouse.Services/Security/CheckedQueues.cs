@@ -2,7 +2,6 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Queues;
 using StreamHouse.Contracts.Topics;
-using StreamHouse.Services.Queues;
 using StreamHouse.Services.Security.Audit;
 using StreamHouse.Services.Security.Rights;
 

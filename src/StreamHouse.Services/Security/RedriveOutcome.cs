@@ -1,4 +1,4 @@
-namespace StreamHouse.Services.Queues;
+namespace StreamHouse.Services.Security;
 
 /// <summary>What a redrive has done, and what it has left.</summary>
 /// <param name="Redriven">The records that are ready again.</param>
