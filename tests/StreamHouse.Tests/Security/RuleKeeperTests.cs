@@ -82,6 +82,20 @@ public sealed class RuleKeeperTests
     }
 
     [Fact]
+    public async Task Server_follows_the_rules_and_starts_while_an_older_node_leads_the_metadata()
+    {
+        using RuleKeeper keeper = new(_store), starting = new(_store);
+        await AddAsync(keeper, "t");
+        await _store.TryChangeAccessAsync(1, new Dictionary<string, string?> { [Rule.IdOf(keeper.Current.Acls.All.Single())] = null }, Ct);
+        _store.IsOlder = true;
+
+        await keeper.PollAsync(Ct);
+
+        keeper.Current.Acls.All.ShouldBeEmpty();
+        (await starting.ReadAsync(Ct)).Version.ShouldBe(2);
+    }
+
+    [Fact]
     public async Task Document_of_a_newer_version_is_ignored_and_kept()
     {
         await _store.TryChangeAccessAsync(0, new Dictionary<string, string?> { ["role:1"] = """{"role":{"name":"x"}}""" }, Ct);

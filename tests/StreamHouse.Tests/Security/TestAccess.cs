@@ -1,8 +1,10 @@
 using System.Diagnostics.Metrics;
+using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Security;
+using StreamHouse.Replication.Calls;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Limits;
 using StreamHouse.Tests.Support;
@@ -35,8 +37,15 @@ internal sealed class MemoryAccessStore : IAccessStore
     /// <summary>Runs after each read and each change, before its answer. It may wait or throw.</summary>
     public Func<string, Task> BeforeAnswer { get; set; } = _ => Task.CompletedTask;
 
+    /// <summary>Whether it refuses the newer argument of a read, as a leader of the metadata with version 0.6 does.</summary>
+    public bool IsOlder { get; set; }
+
     public async Task<AccessDocuments?> ReadAccessAsync(long knownVersion, bool? takesChanges, CancellationToken ct)
     {
+        if (IsOlder && takesChanges is not null)
+        {
+            throw CallFailure.Of(new JsonException($"It does not know the argument {nameof(takesChanges)}.")).ToException();
+        }
         AccessDocuments stored = Volatile.Read(ref _stored);
         await BeforeAnswer("read");
         return stored.Version == knownVersion ? null : stored;
