@@ -42,6 +42,20 @@ public sealed class HistoryMarkTests
     }
 
     [Fact]
+    public async Task Marks_that_are_older_than_the_chain_need_no_further_reads()
+    {
+        _store.Starts = "200:a-900";
+        HistoryMarks marks = new(_store, _clock);
+
+        foreach (string mark in (string[])["1:b-2:5", "2:c-6:7", "1:b-2:5"])
+        {
+            (await marks.IsLostAsync(mark, Ct)).ShouldBeFalse();
+        }
+
+        _store.Reads.ShouldBe(1);
+    }
+
+    [Fact]
     public async Task Readers_go_on_without_a_mark_while_the_metadata_hangs()
     {
         HistoryMarks marks = new(_store, _clock);
