@@ -18,7 +18,7 @@ internal sealed class RuleKeeper(IAccessStore store) : IDisposable
     public async Task<AccessRules> ReadAsync(CancellationToken ct)
     {
         AccessRules known = Current;
-        return await store.ReadAccessAsync(known.Version, takesChanges: true, ct) is { } stored ? Publish(known, known.Follow(stored)) : Current;
+        return await ReadSinceAsync(known.Version, ct) is { } stored ? Publish(known, known.Follow(stored)) : Current;
     }
 
     /// <summary>Like <see cref="ReadAsync"/>, but ignores failures of the metadata. The health checks report those.</summary>
@@ -59,6 +59,19 @@ internal sealed class RuleKeeper(IAccessStore store) : IDisposable
     }
 
     public void Dispose() => _changing.Dispose();
+
+    private async Task<AccessDocuments?> ReadSinceAsync(long version, CancellationToken ct)
+    {
+        try
+        {
+            return await store.ReadAccessAsync(version, takesChanges: true, ct);
+        }
+        catch (BrokerException e) when (e.Code == BrokerErrorCode.InvalidRequest)
+        {
+            // The leader of the metadata is older, and refuses the argument. Null is not sent.
+            return await store.ReadAccessAsync(version, takesChanges: null, ct);
+        }
+    }
 
     private async Task<bool> TryChangeAsync(Action<AccessRules, RuleChanges> change)
     {
