@@ -46,8 +46,9 @@ public static class ServerStarts
     public static string? Later(string? one, string? other) =>
         one is null || (other is not null && one != other && OrderOf(other).CompareTo(OrderOf(one)) > 0) ? other : one;
 
-    /// <summary>Whether the chain has the start of a mark.</summary>
-    public static bool HasStartOf(string? chain, string mark) => Split(chain).Contains(StartOf(mark));
+    /// <summary>Whether the chain has the start of a mark, or begins after it. A newer chain of this history then judges the mark alike.</summary>
+    public static bool Covers(string? chain, string mark) =>
+        Split(chain) is [var first, ..] starts && (starts.Contains(StartOf(mark)) || OrderOf(mark).Start < NumberOf(first));
 
     /// <summary>Whether a start or a mark belongs to another history. False if the chain cannot tell, because it is missing or begins later.</summary>
     public static bool Contradicts(string? chain, string? mark)

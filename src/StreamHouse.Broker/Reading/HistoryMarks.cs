@@ -47,7 +47,7 @@ internal sealed class HistoryMarks(ISettingStore store, TimeProvider clock) : IH
         {
             return false;
         }
-        if (!ServerStarts.HasStartOf(chain.Starts, mark))
+        if (!ServerStarts.Covers(chain.Starts, mark))
         {
             _chain = chain = new Chain((await ReadSettingsAsync(ct)).GetValueOrDefault(ServerStarts.Name));
         }
