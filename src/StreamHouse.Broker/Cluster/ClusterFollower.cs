@@ -80,7 +80,13 @@ internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock, s
     }
 
     /// <summary>Applies changes that another process has read for this one, since the version of this or an earlier view.</summary>
-    public void Adopt(ClusterChanges changes) => Apply(changes);
+    public void Adopt(ClusterChanges changes)
+    {
+        Apply(changes);
+
+        // This process cannot read the metadata itself, and must still learn who leads.
+        Interlocked.Exchange(ref _ownChangesRead, Interlocked.Read(ref _ownChanges));
+    }
 
     /// <summary>Returns a view that is at most 100 ms old, or the last one if the metadata does not respond within 500 ms.</summary>
     /// <param name="applied">The view that this process has applied.</param>

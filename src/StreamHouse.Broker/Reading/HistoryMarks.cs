@@ -49,7 +49,7 @@ internal sealed class HistoryMarks(ISettingStore store, TimeProvider clock) : IH
         }
         if (!ServerStarts.Covers(chain.Starts, mark))
         {
-            _chain = chain = new Chain((await ReadSettingsAsync(ct)).GetValueOrDefault(ServerStarts.Name));
+            _chain = chain = new Chain((await ReadStartsAsync(ct)).GetValueOrDefault(ServerStarts.Name));
         }
         bool isLost = ServerStarts.Contradicts(chain.Starts, mark);
         chain.LastSound = isLost ? null : mark;
@@ -89,7 +89,7 @@ internal sealed class HistoryMarks(ISettingStore store, TimeProvider clock) : IH
         string? mark = null;
         try
         {
-            IReadOnlyDictionary<string, string> settings = await ReadSettingsAsync(CancellationToken.None);
+            IReadOnlyDictionary<string, string> settings = await ReadStartsAsync(CancellationToken.None);
             _chain = new Chain(settings.GetValueOrDefault(ServerStarts.Name));
             mark = ServerStarts.FindMark(settings.GetValueOrDefault(ServerStarts.Name), settings.GetValueOrDefault(ServerStarts.VersionName));
         }
@@ -104,8 +104,8 @@ internal sealed class HistoryMarks(ISettingStore store, TimeProvider clock) : IH
         }
     }
 
-    private Task<IReadOnlyDictionary<string, string>> ReadSettingsAsync(CancellationToken ct) =>
-        StorageFaults.TranslateAsync(() => store.ReadSettingsAsync(ct));
+    private Task<IReadOnlyDictionary<string, string>> ReadStartsAsync(CancellationToken ct) =>
+        StorageFaults.TranslateAsync(() => StoredStarts.ReadAsync(store, ct));
 
     private sealed class Read(long began)
     {

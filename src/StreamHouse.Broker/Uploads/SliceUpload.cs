@@ -310,8 +310,8 @@ internal sealed class SliceUpload(UploadOptions options, PutTimes times, UploadS
                 "The lease of this partition is lost. Resend unacknowledged records to its new leader.");
         }
 
-        // Records of the node log were acknowledged, and no other server has them.
-        if (committed == 0 && !slices.Exists(static slice => slice.Partition.Durability.UsesNodeLog))
+        // The records of other topics were acknowledged. After a rollback of the metadata, a repair may need this copy of them.
+        if (committed == 0 && slices.TrueForAll(static slice => slice.Partition.Durability.WaitsForUpload))
         {
             Discard(commit);
         }

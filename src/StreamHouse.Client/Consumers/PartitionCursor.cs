@@ -126,6 +126,15 @@ internal sealed class PartitionCursor(int partition, ConsumerStart start)
         History = "";
     }
 
+    /// <summary>Drops prefetched data, and goes back to the offset from which a restored log may differ.</summary>
+    public void Restore(long common)
+    {
+        long? done = Done < common ? Done : null;
+        long from = Math.Min(Position ?? common, common);
+        Jump(from > 0 ? ConsumerStart.At(from) : ConsumerStart.Earliest);
+        Done = done ?? Done;
+    }
+
     /// <summary>Sets the start offset once it is known.</summary>
     public void Resolve(long offset)
     {

@@ -383,6 +383,17 @@ internal sealed partial class PartitionCursors(string topic) : IDisposable
         }
     }
 
+    /// <summary>Like <see cref="TryFail"/>, for a partition whose log may have other records from an offset on.</summary>
+    public Taken? TryRestore(int partition, int changes, long common)
+    {
+        lock (_gate)
+        {
+            Taken? failed = FindLocked(partition, changes);
+            failed?.Cursor.Restore(common);
+            return failed;
+        }
+    }
+
     /// <inheritdoc/>
     public void Dispose() => _interrupt.Dispose();
 

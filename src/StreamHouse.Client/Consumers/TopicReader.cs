@@ -310,13 +310,16 @@ internal sealed class TopicReader : IAsyncDisposable
         }
         ConsumerStart? reset = error.Code != StreamHouseErrorCode.OffsetOutOfRange ? null : _options.OffsetReset switch
         {
-            // The records that have replaced those of a lost history are all new to the user.
-            not OffsetReset.Fail when replacedFrom is { } from => from > 0 ? ConsumerStart.At(from) : ConsumerStart.Earliest,
             OffsetReset.Earliest => ConsumerStart.Earliest,
             OffsetReset.Latest => ConsumerStart.Latest,
             _ => null,
         };
-        if (_cursors.TryFail(partition, changes, reset, rests: reset is null && !error.IsRetriable) is not { } failed)
+
+        // The records that have replaced those of a lost history are all new to the user.
+        PartitionCursors.Taken? taken = reset is not null && replacedFrom is { } from
+            ? _cursors.TryRestore(partition, changes, from)
+            : _cursors.TryFail(partition, changes, reset, rests: reset is null && !error.IsRetriable);
+        if (taken is not { } failed)
         {
             return false;
         }

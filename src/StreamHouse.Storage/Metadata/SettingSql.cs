@@ -32,16 +32,14 @@ internal static class SettingSql
         ("@name", ServerStarts.Name),
         ("@value", starts));
 
+    public static Dictionary<string, string> ReadWithStarts(SqlSession session) =>
+        new(Read(session).Concat(ReadStartsWithVersion(session)), StringComparer.Ordinal);
+
     // The version comes first. If the chain lacked a start below it, their mark would look like that of another history.
-    public static Dictionary<string, string> ReadWithStarts(SqlSession session)
+    public static Dictionary<string, string> ReadStartsWithVersion(SqlSession session)
     {
-        long version = ClusterVersion.Read(session);
-        Dictionary<string, string> settings = ReadRows(session);
-        if (settings.ContainsKey(ServerStarts.Name))
-        {
-            settings[ServerStarts.VersionName] = version.ToString(CultureInfo.InvariantCulture);
-        }
-        return settings;
+        string version = ClusterVersion.Read(session).ToString(CultureInfo.InvariantCulture);
+        return ReadStarts(session) is { } starts ? new() { [ServerStarts.Name] = starts, [ServerStarts.VersionName] = version } : [];
     }
 
     public static int Change(SqlSession session, IReadOnlyDictionary<string, string?> changes)

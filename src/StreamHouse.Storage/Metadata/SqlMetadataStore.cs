@@ -192,6 +192,10 @@ public sealed partial class SqlMetadataStore : IMetadataStore, IOwnerStore, IAcc
         await _sql.ReadAsync(SettingSql.ReadWithStarts, ct);
 
     /// <inheritdoc/>
+    public async Task<IReadOnlyDictionary<string, string>> ReadStartsAsync(CancellationToken ct) =>
+        await _sql.ReadAsync(SettingSql.ReadStartsWithVersion, ct);
+
+    /// <inheritdoc/>
     public Task<SettingChanges> ReadSettingChangesAsync(long since, CancellationToken ct) =>
         _sql.ReadAsync(s => SettingSql.ReadChanges(s, since, ClusterVersion.Read(s)), ct);
 

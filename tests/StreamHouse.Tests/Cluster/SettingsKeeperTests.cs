@@ -42,6 +42,8 @@ public sealed class SettingsKeeperTests
 
         public Task<IReadOnlyDictionary<string, string>> ReadSettingsAsync(CancellationToken ct) => throw new NotSupportedException();
 
+        public Task<IReadOnlyDictionary<string, string>> ReadStartsAsync(CancellationToken ct) => throw new NotSupportedException();
+
         public async Task<SettingChanges> ReadSettingChangesAsync(long since, CancellationToken ct)
         {
             ct.ThrowIfCancellationRequested();

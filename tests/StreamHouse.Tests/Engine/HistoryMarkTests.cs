@@ -74,6 +74,14 @@ public sealed class HistoryMarkTests
         await Eventually.ValueAsync(() => marks.MarkAsync([(Partition, 1)], known: null, Ct).AsTask(), mark => mark == "1:a-2:5", "the mark");
     }
 
+    [Fact]
+    public async Task An_older_leader_of_the_metadata_gives_marks_too()
+    {
+        HistoryMarks marks = new(new Store { IsOlder = true }, TimeProvider.System);
+
+        (await marks.MarkAsync([(Partition, 1)], known: null, Ct)).ShouldBe("1:a-2:5");
+    }
+
     private sealed class Store : ISettingStore
     {
         public string Starts { get; set; } = "1:a-2";
@@ -84,7 +92,15 @@ public sealed class HistoryMarkTests
 
         public int Reads { get; private set; }
 
-        public async Task<IReadOnlyDictionary<string, string>> ReadSettingsAsync(CancellationToken ct)
+        public bool IsOlder { get; init; }
+
+        public Task<IReadOnlyDictionary<string, string>> ReadStartsAsync(CancellationToken ct) =>
+            IsOlder ? throw new BrokerException(BrokerErrorCode.InvalidRequest, "It does not know the method.") : ReadAsync();
+
+        public Task<IReadOnlyDictionary<string, string>> ReadSettingsAsync(CancellationToken ct) =>
+            IsOlder ? ReadAsync() : throw new NotSupportedException("All queues have their settings here.");
+
+        private async Task<IReadOnlyDictionary<string, string>> ReadAsync()
         {
             Reads++;
             await Outage;

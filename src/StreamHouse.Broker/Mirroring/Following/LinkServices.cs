@@ -70,7 +70,7 @@ internal sealed record LinkServices(
     }
 
     /// <summary>Reads this cluster's <see cref="ServerStarts"/>.</summary>
-    public async Task<string?> ReadStartsAsync(CancellationToken ct) => (await Metadata.ReadSettingsAsync(ct)).GetValueOrDefault(ServerStarts.Name);
+    public async Task<string?> ReadStartsAsync(CancellationToken ct) => (await StoredStarts.ReadAsync(Metadata, ct)).GetValueOrDefault(ServerStarts.Name);
 
     /// <summary>Gives a topic the masks that its source names among its settings. See <see cref="ILinkedMasks"/>.</summary>
     public Task FollowMasksAsync(

@@ -25,7 +25,7 @@ internal static class TopicFacts
             facts[LinkFacts.FinalOffsets] = FactText.Of(final.OrderBy(end => end.Key).Select(long[] (end) => [end.Key, end.Value]));
             facts[LinkFacts.FinalPartitions] = FactText.Of(topic.Partitions);
         }
-        if (isForLink && await ReadSettingsAsync(services, topic, ct) is { } settings && settings.TryGetValue(ServerStarts.Name, out string? starts))
+        if (isForLink && await ReadStartsAsync(services, topic, ct) is { } settings && settings.TryGetValue(ServerStarts.Name, out string? starts))
         {
             facts[LinkFacts.Starts] = starts;
             facts[LinkFacts.StartsVersion] = settings.GetValueOrDefault(ServerStarts.VersionName, "0");
@@ -66,11 +66,11 @@ internal static class TopicFacts
         return facts;
     }
 
-    private static async Task<IReadOnlyDictionary<string, string>?> ReadSettingsAsync(LinkServices services, TopicDescription topic, CancellationToken ct)
+    private static async Task<IReadOnlyDictionary<string, string>?> ReadStartsAsync(LinkServices services, TopicDescription topic, CancellationToken ct)
     {
         try
         {
-            return await services.Metadata.ReadSettingsAsync(ct);
+            return await StoredStarts.ReadAsync(services.Metadata, ct);
         }
         catch (IOException) when (!topic.Config.CleanupPolicy.HasFlag(CleanupPolicy.Compact))
         {

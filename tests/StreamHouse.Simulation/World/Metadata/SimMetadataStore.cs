@@ -83,6 +83,9 @@ internal sealed partial class SimMetadataStore(SimDatabase database, SimProcess 
     public Task<IReadOnlyDictionary<string, string>> ReadSettingsAsync(CancellationToken ct) =>
         CallAsync(nameof(ReadSettingsAsync), s => s.ReadSettingsAsync(ct), ct);
 
+    public Task<IReadOnlyDictionary<string, string>> ReadStartsAsync(CancellationToken ct) =>
+        CallAsync(nameof(ReadStartsAsync), s => s.ReadStartsAsync(ct), ct);
+
     public Task<SettingChanges> ReadSettingChangesAsync(long since, CancellationToken ct) =>
         CallAsync(nameof(ReadSettingChangesAsync), s => s.ReadSettingChangesAsync(since, ct), ct);
 
