@@ -39,24 +39,32 @@ public sealed class ReleaseDataTests(S3Gateway gateway)
     }
 
     [Fact]
-    public async Task An_object_of_the_release_is_reclaimed_when_one_of_its_topics_is_deleted()
+    [Long("It builds the latest release.")]
+    public async Task An_object_of_the_latest_release_is_reclaimed_when_its_large_topic_is_deleted()
     {
-        Baseline baseline = Versions.BaselineOf("0.6.0-ae64d227");
-        FolderStorage storage = new();
         using TemporaryFolder folder = new();
-        await storage.LoadAsync(baseline, folder.Path);
-        string[] settings = [.. DataReader.Settings, DataReader.Region, "Merging:Interval=100ms", "Lifecycle:EraseWithin=1s"];
-        await using RunningServer server = await storage.StartAsync(Versions.Today, baseline.Features, folder.Path, settings);
-        string shared = (await KeysAsync("jobs")).Intersect(await KeysAsync("split")).ShouldHaveSingleItem();
-        string records = await server.CallAsync("GET", "/v1/topics/split/partitions/0/records?from=earliest");
+        Programs latest = Versions.Today with { Server = await Versions.BuildLatestAsync(), Embed = null };
+        string shared;
+        await using (RunningServer old = await RunningServer.StartAsync(latest, default, folder.Path, ["LocalUploads:FlushInterval=1h"]))
+        {
+            foreach ((string topic, string value) in new[] { ("large", new string('x', 500_000)), ("quiet", "kept") })
+            {
+                (await old.StreamctlAsync($"topic create {topic} --partitions 1")).Succeeded();
+                await old.CallAsync("POST", $"/v1/topics/{topic}/records", $$"""{"records":[{"value":"{{value}}"}]}""");
+            }
+            (await old.StreamctlAsync("checkpoint create")).Succeeded();
+            shared = (await KeysAsync(old, "large")).Intersect(await KeysAsync(old, "quiet")).ShouldHaveSingleItem();
+            (await old.StopAsync()).ShouldBe(0);
+        }
+        await using RunningServer server = await RunningServer.StartAsync(Versions.Today, default, folder.Path, ["Merging:Interval=100ms"]);
 
-        await server.CallAsync("DELETE", "/v1/topics/jobs");
+        await server.CallAsync("DELETE", "/v1/topics/large");
 
-        string[] keys = await Eventually.ValueAsync(() => KeysAsync("split"), keys => !keys.Contains(shared));
-        keys.ShouldContain(key => key.Contains("/moved/"));
-        (await server.CallAsync("GET", "/v1/topics/split/partitions/0/records?from=earliest")).ShouldBe(records);
+        string[] keys = await Eventually.ValueAsync(() => KeysAsync(server, "quiet"), keys => !keys.Contains(shared));
+        keys.ShouldHaveSingleItem().ShouldContain("/moved/");
+        (await server.CallAsync("GET", "/v1/topics/quiet/partitions/0/records?from=earliest")).ShouldContain("\"kept\"");
 
-        async Task<string[]> KeysAsync(string topic) =>
+        static async Task<string[]> KeysAsync(RunningServer server, string topic) =>
             [.. JsonNode.Parse(await server.CallAsync("GET", $"/v1/topics/{topic}/objects"))!["objects"]!.AsArray().Select(o => (string)o!["key"]!)];
     }
 
