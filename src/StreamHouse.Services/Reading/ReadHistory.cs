@@ -41,7 +41,8 @@ internal readonly record struct ReadHistory(long Epoch, string? Mark)
     public static BrokerException Stale(string topic, long offset, long common) => new(
         BrokerErrorCode.OffsetOutOfRange,
         $"'{topic}' was restored or created anew since offset {offset} was read, and may have other records below it. "
-        + (common > 0 ? $"Read again from offset {common}." : "Read the partition again from its start."));
+        + (common > 0 ? $"Read again from offset {common}." : "Read the partition again from its start.")
+        + " Leave out 'history' in that request.");
 
     /// <summary>Returns the offset from which the log may differ from the one that was read. Null if it does not.</summary>
     /// <param name="partitions">This cluster's logs.</param>

@@ -84,7 +84,7 @@ public sealed class EventHistoryTests : IAsyncLifetime
         }
         await using EventStream sound = await EventStream.OpenAsync(_http, Events, kept);
         (await sound.ReadAsync())!.Value.ShouldBe("new 1");
-        await RefusedAsync(poll, HttpStatusCode.RequestedRangeNotSatisfiable, "Read again from offset 1.");
+        await RefusedAsync(poll, HttpStatusCode.RequestedRangeNotSatisfiable, "Read again from offset 1. Leave out 'history'");
     }
 
     [Fact]
