@@ -178,11 +178,12 @@ internal static class MirrorSql
     {
         List<CopiedOffset[]> queues = QueueCopySql.Plan(session, offsets);
 
-        // The locks keep a promotion from passing between the check and the commit.
+        // The locks keep a promotion from passing between the check and the commit. A deleted topic keeps its row of mirrors for a while.
+        const string IsCopying =
+            "SELECT 1 FROM mirrors WHERE topic_id = @id AND promoted_partitions = 0 AND EXISTS (SELECT 1 FROM topics WHERE id = @id AND deleted_at IS NULL)";
         HashSet<TopicId> copying =
         [
-            .. offsets.Select(o => o.Partition.Topic).Distinct().OrderBy(t => t.Value).Where(
-                t => session.LockShared("SELECT 1 FROM mirrors WHERE topic_id = @id AND promoted_partitions = 0", ("@id", t.Value))),
+            .. offsets.Select(o => o.Partition.Topic).Distinct().OrderBy(t => t.Value).Where(t => session.LockShared(IsCopying, ("@id", t.Value))),
         ];
         queues.FindAll(starts => copying.Contains(starts[0].Partition.Topic)).ForEach(starts => QueueCopySql.Copy(session, starts));
         CopiedOffset[] ordered =

@@ -114,6 +114,20 @@ public abstract class MirrorStoreContract : MetadataStoreContract
     }
 
     [Fact]
+    public async Task Late_offsets_of_a_deleted_mirror_create_no_group()
+    {
+        Session process = new(Me, "me", new Dictionary<string, string>()) { KnowsRegions = true, KnowsQueues = true };
+        await Store.RegisterSessionAsync(process, null, Ct);
+        TopicDescription topic = new(new(Id(8)), "t", 1, Durability.Object, TopicConfig.Default, Clock.GetUtcNow());
+        await Store.CreateMirrorAsync(topic, null, MirrorOf(topic.Id), null, ProducerIdBase, Ct);
+        await Store.DeleteTopicAsync(topic.Id, Ct);
+
+        await Store.CopyOffsetsAsync([new("g", new(topic.Id, 0), 3, null) { IsOfQueue = true }], Ct);
+
+        (await Store.FindGroupAsync("g", Ct)).ShouldBeNull();
+    }
+
+    [Fact]
     public async Task Only_the_holder_stores_reports_fences_and_epochs()
     {
         (StoredMirror mirror, Lease lease) = await CreateMirrorAsync();

@@ -121,6 +121,23 @@ public sealed class CopiedGroupTests : MirrorRig
     }
 
     [Fact]
+    public async Task Queue_is_not_copied_without_its_settings_if_the_source_deletes_it_between_the_two()
+    {
+        (Source.ShareGroups, Source.Commits[("g", "t")]) = (["g"], 4);
+        Source.ReadGroupSettings = () =>
+        {
+            Source.Commits.Clear();
+            return [];
+        };
+        await CreateAsync();
+
+        await PromoteAsync();
+
+        Source.Commits.ShouldBeEmpty();
+        (await Rig.Store.ListQueuesAsync(null, null, Ct)).ShouldBeEmpty();
+    }
+
+    [Fact]
     public async Task Queue_whose_settings_the_source_refuses_follows_with_the_servers_defaults_and_says_so()
     {
         (Source.ShareGroups, Source.Commits[("g", "t")], Source.ReadGroupSettings) = (["g"], 4, () => null);

@@ -28,15 +28,19 @@ internal static class QueueSettingsCopier
 {
     private const int GroupsAtOnce = 16;
 
-    /// <summary>Reads the settings of the queues among some offsets.</summary>
+    /// <summary>Reads the settings of the queues among some offsets. It removes the offsets of groups that were deleted meanwhile.</summary>
     /// <exception cref="LinkException">The source is away. The offsets must wait too, or a forced promotion would lose the settings.</exception>
     public static async Task<List<SourceQueueSettings>> ReadAsync(IRemoteLog remote, List<CopiedOffset> offsets, CancellationToken ct)
     {
         List<SourceQueueSettings> all = [];
         foreach (string[] some in offsets.Where(o => o.IsOfQueue).Select(o => o.Group).Distinct().Chunk(GroupsAtOnce))
         {
-            all.AddRange(await TaskWaits.AllAsync(some.Select(group => ReadAsync(remote, group, ct))));
+            all.AddRange((await TaskWaits.AllAsync(some.Select(group => ReadAsync(remote, group, ct)))).OfType<SourceQueueSettings>());
         }
+
+        // Their copies would lack the settings, such as key order.
+        HashSet<string> present = [.. all.Select(settings => settings.StoredId)];
+        offsets.RemoveAll(o => o.IsOfQueue && !present.Contains(o.Group));
         return all;
     }
 
@@ -62,7 +66,8 @@ internal static class QueueSettingsCopier
         }
     }
 
-    private static async Task<SourceQueueSettings> ReadAsync(IRemoteLog remote, string storedId, CancellationToken ct)
+    // Returns null if the group is deleted.
+    private static async Task<SourceQueueSettings?> ReadAsync(IRemoteLog remote, string storedId, CancellationToken ct)
     {
         string group = GroupName.WithoutPrefix(storedId);
         if (await remote.ReadGroupSettingsAsync(group, ct) is not { } set)
@@ -76,7 +81,7 @@ internal static class QueueSettingsCopier
 
         // A group that was deleted after its offsets were read looks like one with Kafka's defaults.
         bool isBare = !QueueDefaults.ApplyTo(set) && !set.Keys.Any(GroupSetting.OfQueues.ContainsKey);
-        return isBare && await remote.ReadQueueStartsAsync(group, ct) is null or [] ? settings with { Rows = null } : settings;
+        return isBare && await remote.ReadQueueStartsAsync(group, ct) is null or [] ? null : settings;
     }
 
     private static SourceQueueSettings Check(string storedId, IReadOnlyDictionary<string, string> set)
