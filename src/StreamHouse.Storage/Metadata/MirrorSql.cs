@@ -180,7 +180,8 @@ internal static class MirrorSql
 
         // The locks keep a promotion from passing between the check and the commit. A deleted topic keeps its row of mirrors for a while.
         const string IsCopying =
-            "SELECT 1 FROM mirrors WHERE topic_id = @id AND promoted_partitions = 0 AND EXISTS (SELECT 1 FROM topics WHERE id = @id AND deleted_at IS NULL)";
+            "SELECT 1 FROM mirrors WHERE topic_id = @id AND promoted_partitions = 0 "
+            + "AND EXISTS (SELECT 1 FROM topics WHERE id = @id AND deleted_at IS NULL)";
         HashSet<TopicId> copying =
         [
             .. offsets.Select(o => o.Partition.Topic).Distinct().OrderBy(t => t.Value).Where(t => session.LockShared(IsCopying, ("@id", t.Value))),
