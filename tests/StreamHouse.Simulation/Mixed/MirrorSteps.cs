@@ -104,6 +104,7 @@ internal sealed class MirrorSteps(Stage stage)
         {
             await Home.UntilAsync(
                 async () => (await Home.DescribeAsync(Stage.Topic)).Config.IsSealed ? "The cancelled promotion has left its seal." : null);
+            stage.Workers?.ExcuseSeal();
         }
         stage.StartApplications();
     }

@@ -19,6 +19,7 @@ internal sealed class Workers(SimKernel kernel, Ledger ledger, Story story, Queu
     private const string Group = "shipping";
 
     private static readonly TimeSpan SkewMax = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan UnsealingMax = TimeSpan.FromSeconds(10);
 
     private readonly HashSet<Written> _handled = [];
     private readonly Dictionary<Written, TimeSpan> _confirmed = [];
@@ -26,11 +27,15 @@ internal sealed class Workers(SimKernel kernel, Ledger ledger, Story story, Queu
     private long _holders;
     private bool _rejects = true;
     private bool _hasQueue;
+    private TimeSpan _sealedUntil;
 
     private IEnumerable<Written> Unhandled => ledger.Records.Where(r => r.IsOwed && !_handled.Contains(r) && !ledger.IsReplaced(r, _handled));
 
     /// <summary>Lets the records return whose accepts were confirmed since a time.</summary>
     public void ExcuseSince(TimeSpan time) => _confirmed.Where(c => c.Value >= time).ToList().ForEach(c => _confirmed.Remove(c.Key));
+
+    /// <summary>One server has removed the seal. The leaders on other servers refuse takes until they have read that.</summary>
+    public void ExcuseSeal() => _sealedUntil = Kernel.Now + UnsealingMax;
 
     /// <summary>Lets the queue forget what was rejected so far. A mirror that has just begun anew has only the start offsets.</summary>
     public void ExcuseDead() => _handled.UnionWith(_rejected);
@@ -85,7 +90,7 @@ internal sealed class Workers(SimKernel kernel, Ledger ledger, Story story, Queu
             taken.Errors.ForEach(error => Site.Demand(error));
             return TimeSpan.FromMilliseconds(Random.Between(20, taken.Records.Count > 0 ? 300 : 1500));
         }
-        catch (Exception e) when (Site.IsPassing(e))
+        catch (Exception e) when (Site.IsPassing(e) || (e is BrokerException { Code: BrokerErrorCode.TopicReadOnly } && Kernel.Now < _sealedUntil))
         {
             Kernel.Trace.Add(Group, $"{e.Message}");
             return TimeSpan.FromMilliseconds(300);
