@@ -28,7 +28,7 @@ internal sealed class ConsumeEndpoint(
     // Limits the work of one request in a long run of aborted transactions.
     private const int ReadsMax = 8;
 
-    private readonly BareOffsets _bareOffsets = new();
+    private readonly BareOffsets _bareOffsets = new(clock);
 
     public static void Map(RouteGroupBuilder api) =>
         api.MapGet("/topics/{topic}/partitions/{partition}/records", HandleAsync).Needs(RightTo.Fetch)
@@ -68,15 +68,12 @@ internal sealed class ConsumeEndpoint(
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, lifetime.ApplicationStopping);
             long offset = await start.FindAsync(broker, partition, ending.Token);
             Caller caller = context.Caller();
-            BareOffsets.Reader? bare = topicId is null && history == ReadHistory.None ? new(caller.Login.User, topic, partitionNumber) : null;
-            BareOffsets.Origin? origin = bare is not null && start.Offset is not null ? _bareOffsets.Find(bare, offset) : null;
-            if (origin is not null)
+            BareOffsets.Reader? bare = topicId is null && history == ReadHistory.None
+                ? new(caller.Login.User, context.Connection.RemoteIpAddress, topic, partitionNumber)
+                : null;
+            if (bare is not null && start.Offset > 0)
             {
-                history = origin.Topic == partition.Topic ? origin.History : throw BareOffsets.Stale(topic, partition.Topic, offset, common: 0);
-            }
-            else if (bare is not null && start.Offset > 0 && await MayBeOfEarlierLogAsync(partition, offset, context.RequestAborted))
-            {
-                throw BareOffsets.Doubtful(topic, partition.Topic, offset);
+                history = await RequireHistoryAsync(bare, partition, offset, context.RequestAborted);
             }
             bool raw = WantsRaw(context.Request);
             for (int reads = 1; ; reads++)
@@ -87,7 +84,7 @@ internal sealed class ConsumeEndpoint(
                 PartitionFetch fetch = result.Partitions[0];
                 if (await history.FindDivergenceAsync(broker.Partitions, fetch, offset, context.RequestAborted) is { } common)
                 {
-                    throw origin is null ? ReadHistory.Stale(topic, offset, common) : BareOffsets.Stale(topic, partition.Topic, offset, common);
+                    throw bare is null ? ReadHistory.Stale(topic, offset, common) : BareOffsets.Stale(topic, partition.Topic, offset, common);
                 }
                 if (fetch.Error != BrokerErrorCode.None)
                 {
@@ -101,13 +98,20 @@ internal sealed class ConsumeEndpoint(
                 }
                 string level = Arguments.NameOf(ReadLevels.Reached(broker, partition.Topic, start.Consistency, left));
                 using UnpackedRoom room = new(memory);
-                (long next, bool isFound) = raw
+                (long next, int count) = raw
                     ? WriteRaw(answer, context.Response, fetch, offset, history, level, room)
                     : WriteJson(answer, topic, fetch, offset, history, limit, encodings, level, room);
+                bool isFound = count > 0;
+                if (bare is not null && count > 1 && next < fetch.LastStableOffset && _bareOffsets.IsDisputed(bare, next, partition.Topic))
+                {
+                    // This reader would be refused there. A shorter page lets its next one pass over that offset.
+                    limit = count - 1;
+                    continue;
+                }
                 if (!isFound && room.IsCut)
                 {
                     result.Dispose();
-                    if (reads == ReadsMax || !await room.WaitAsync(ending.Token))
+                    if (reads >= ReadsMax || !await room.WaitAsync(ending.Token))
                     {
                         throw ResponseMemory.Refusal();
                     }
@@ -144,6 +148,21 @@ internal sealed class ConsumeEndpoint(
         }
     }
 
+    /// <summary>Returns the history that a bare offset was handed out for. Refuses it if it may be one of another log.</summary>
+    private async Task<ReadHistory> RequireHistoryAsync(BareOffsets.Reader reader, TopicPartition partition, long offset, CancellationToken ct)
+    {
+        BareOffsets.Origin? origin = _bareOffsets.Find(reader, offset);
+        if (origin is not null && origin.Topic != partition.Topic)
+        {
+            throw BareOffsets.Stale(reader.Topic, partition.Topic, offset, common: 0);
+        }
+        if (!_bareOffsets.IsFresh(origin) && await MayBeOfEarlierLogAsync(partition, offset, ct))
+        {
+            throw _bareOffsets.Doubt(reader, offset, partition.Topic);
+        }
+        return origin?.History ?? ReadHistory.None;
+    }
+
     // The log start skips nothing.
     private async Task<bool> MayBeOfEarlierLogAsync(TopicPartition partition, long offset, CancellationToken ct) =>
         await broker.Partitions.HasEarlierLogAsync(partition.Topic, ct)
@@ -169,7 +188,7 @@ internal sealed class ConsumeEndpoint(
         }
     }
 
-    private (long Next, bool IsFound) WriteRaw(
+    private (long Next, int Count) WriteRaw(
         PooledWriter answer, HttpResponse response, PartitionFetch fetch, long offset, ReadHistory history, string level, UnpackedRoom room)
     {
         using RecordBatchReader reader = ServerReaders.OfLogs(broker.Server.Limits.DecompressedBatchBytesMax);
@@ -179,10 +198,10 @@ internal sealed class ConsumeEndpoint(
         response.Headers["Streamhouse-Topic-Id"] = fetch.Partition.Topic.Value.ToString();
         response.Headers["Streamhouse-History"] = history.ToString();
         response.Headers["Streamhouse-Consistency"] = level;
-        return (next, sink.Found);
+        return (next, sink.Found ? 1 : 0);
     }
 
-    private (long Next, bool IsFound) WriteJson(
+    private (long Next, int Count) WriteJson(
         PooledWriter answer, string topic, PartitionFetch fetch, long offset, ReadHistory history, int limit, FieldEncodings encodings, string level,
         UnpackedRoom room)
     {
@@ -203,7 +222,7 @@ internal sealed class ConsumeEndpoint(
         json.WriteNumber("logStartOffset"u8, fetch.LogStartOffset);
         json.WriteString("consistency"u8, level);
         json.WriteEndObject();
-        return (next, sink.Found);
+        return (next, sink.Count);
     }
 
     private static async Task SendAsync(HttpContext context, PooledWriter answer, bool raw, bool rawFound)
@@ -223,16 +242,14 @@ internal sealed class ConsumeEndpoint(
 
     private sealed class JsonSink(Utf8JsonWriter json, int limit, int bytesMax, FieldEncodings encodings) : IRecordSink
     {
-        private int _taken;
-
-        public bool Found => _taken > 0;
+        public int Count { get; private set; }
 
         public bool Take(in Record record)
         {
             RecordJson.Write(json, record, encodings);
 
             // Compressed batches can be a thousand times smaller than their records.
-            return ++_taken < limit && json.BytesCommitted + json.BytesPending < bytesMax;
+            return ++Count < limit && json.BytesCommitted + json.BytesPending < bytesMax;
         }
     }
 

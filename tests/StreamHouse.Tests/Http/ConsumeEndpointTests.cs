@@ -4,6 +4,7 @@ using StreamHouse.Contracts;
 using StreamHouse.FrontEnds.Http;
 using StreamHouse.FrontEnds.Http.Consume;
 using StreamHouse.Services.Reading;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Http;
 
@@ -65,7 +66,21 @@ public sealed class ConsumeEndpointTests : HttpApiTest
     }
 
     [Fact]
-    public async Task A_reader_that_begins_again_passes_the_offset_at_which_another_is_still_refused()
+    public async Task Another_read_that_ends_at_the_offset_of_a_deleted_topic_does_not_clear_it()
+    {
+        const string Path = "/v1/topics/t/partitions/0/records";
+        await ProduceAsync(2);
+        await Server.GetAsync(Path);
+        await Server.SendAsync(HttpMethod.Delete, "/v1/topics/t");
+        await ProduceAsync(2);
+
+        Values(await Server.GetAsync(Path)).ShouldBe(["0", "1"]);
+
+        (await Server.GetAsync($"{Path}?offset=2")).Status.ShouldBe(HttpStatusCode.RequestedRangeNotSatisfiable);
+    }
+
+    [Fact]
+    public async Task A_reader_that_begins_again_passes_over_the_offset_at_which_another_is_still_refused()
     {
         const string Path = "/v1/topics/t/partitions/0/records";
         await ProduceAsync(2);
@@ -73,17 +88,43 @@ public sealed class ConsumeEndpointTests : HttpApiTest
         await Server.SendAsync(HttpMethod.Delete, "/v1/topics/t");
         await ProduceAsync(4);
 
-        Values(await Server.GetAsync($"{Path}?limit=2")).ShouldBe(["0", "1"]);
-        Values(await Server.GetAsync($"{Path}?offset=2")).ShouldBe(["2", "3"]);
+        Values(await Server.GetAsync($"{Path}?limit=2")).ShouldBe(["0"]);
+        Values(await Server.GetAsync($"{Path}?limit=2&offset=1")).ShouldBe(["1", "2"]);
 
         (await Server.GetAsync($"{Path}?offset=2")).Status.ShouldBe(HttpStatusCode.RequestedRangeNotSatisfiable);
     }
 
     [Fact]
+    public void An_offset_speaks_only_for_its_address_and_for_a_while()
+    {
+        ManualTimeProvider clock = new();
+        BareOffsets offsets = new(clock);
+        BareOffsets.Reader reader = new("user", IPAddress.Loopback, "t", 0);
+        offsets.Move(reader, offset: null, next: 1, default, ReadHistory.None);
+
+        offsets.IsFresh(offsets.Find(reader, 1)).ShouldBeTrue();
+        offsets.IsFresh(offsets.Find(reader with { Address = IPAddress.IPv6Loopback }, 1)).ShouldBeFalse();
+        clock.Advance(BareOffsets.FreshFor);
+        offsets.IsFresh(offsets.Find(reader, 1)).ShouldBeFalse();
+    }
+
+    [Fact]
+    public void An_offset_that_two_histories_have_handed_out_is_checked_against_the_older_one()
+    {
+        BareOffsets offsets = new(PacedClock.Instance);
+        BareOffsets.Reader reader = new("user", IPAddress.Loopback, "t", 0);
+
+        offsets.Move(reader, offset: null, next: 1, default, new ReadHistory(1, null));
+        offsets.Move(reader, offset: null, next: 1, default, new ReadHistory(2, null));
+
+        offsets.Find(reader, 1)!.History.Epoch.ShouldBe(1);
+    }
+
+    [Fact]
     public void A_busy_reader_displaces_no_slow_one_and_readers_that_never_return_are_forgotten()
     {
-        BareOffsets offsets = new();
-        BareOffsets.Reader reader = new("user", "t", 0);
+        BareOffsets offsets = new(PacedClock.Instance);
+        BareOffsets.Reader reader = new("user", IPAddress.Loopback, "t", 0);
         offsets.Move(reader, offset: null, next: 1, default, ReadHistory.None);
         offsets.Move(reader, offset: null, next: 1, default, ReadHistory.None);
 
