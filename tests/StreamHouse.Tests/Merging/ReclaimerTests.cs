@@ -287,6 +287,42 @@ public sealed class ReclaimerTests
         (await rig.ReadAllAsync(quiet)).Count.ShouldBe(6);
     });
 
+    [Fact]
+    public void A_full_store_deletes_without_pauses() => OneThread.Simulate(async () =>
+    {
+        const int Uploads = 70;
+        await using EngineRig rig = await EngineRig.StartAsync(ByHand);
+        (TopicDescription gone, TopicDescription next) = (await rig.CreateTopicAsync("gone"), await rig.CreateTopicAsync("next"));
+        for (int i = 0; i < Uploads; i++)
+        {
+            await rig.AppendAsync(gone, "v");
+            await rig.TierAsync(gone);
+        }
+        rig.Objects.Stored.BytesMax = StoredBytes(rig) + 20_000;
+        await rig.AppendAsync(next, Large);
+        rig.Broker.Uploads.Flush();
+
+        await rig.Broker.TopicAdmin.DeleteAsync(gone.Id, Ct);
+        await OneThread.UntilAsync(() => rig.Segments().Count < Uploads);
+
+        rig.Segments().ShouldBeEmpty();
+    });
+
+    [Fact]
+    public void A_routine_survey_rests_after_each_page() => OneThread.Simulate(async () =>
+    {
+        await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options);
+        Dictionary<string, DateTimeOffset> firstCalls = [];
+        rig.Metadata.OnCall = method => firstCalls.TryAdd(method, OneThread.Clock!.GetUtcNow());
+        rig.Metadata.BeforeCall = () => OneThread.PassAsync(50);
+
+        await OneThread.UntilAsync(() => firstCalls.ContainsKey(nameof(rig.Store.MeasureHeldBytesAsync)));
+
+        TimeSpan step = firstCalls[nameof(rig.Store.MeasureHeldBytesAsync)] - firstCalls[nameof(rig.Store.ListObjectUsesAsync)];
+        step.TotalMilliseconds.ShouldBeGreaterThanOrEqualTo(500);
+        rig.Metadata.BeforeCall = null;
+    });
+
     [Theory]
     [InlineData(8_000_000, false)]
     [InlineData(100_000_000, true)]
