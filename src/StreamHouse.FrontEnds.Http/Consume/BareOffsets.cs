@@ -9,21 +9,20 @@ namespace StreamHouse.FrontEnds.Http.Consume;
 /// Remembers the topic and the history of each offset that a reader has got who passes neither back. Such a reader would otherwise skip the first
 /// records of a later topic of that name. Thread-safe.
 /// </summary>
-internal sealed class BareOffsets(TimeProvider clock)
+internal sealed class BareOffsets
 {
     /// <summary>The most offsets in each of two halves. When the newer half is full, the older one leaves.</summary>
     public const int HalfMax = 2048;
-
-    /// <summary>How long an offset that was handed out shows that its reader is not one of an earlier log.</summary>
-    public static readonly TimeSpan FreshFor = TimeSpan.FromMinutes(5);
 
     private readonly Lock _gate = new();
     private Dictionary<(Reader, long), Origin> _newer = [];
     private Dictionary<(Reader, long), Origin> _older = [];
 
-    /// <summary>Describes a bare offset of a lost history.</summary>
-    public static BrokerException Stale(string topic, TopicId id, long offset, long common) =>
-        ReadHistory.Stale(topic, offset, common, $"To read from offset {offset} anyway, pass topicId={id.Value}.");
+    /// <summary>Describes a bare offset that may belong to an earlier log.</summary>
+    public static BrokerException Doubtful(string topic, TopicId id, long offset) => new(
+        BrokerErrorCode.OffsetOutOfRange,
+        $"'{topic}' was created anew, restored or promoted by force within the last 30 days, and offset {offset} may belong to its earlier records. "
+        + $"Read the partition again from its start. To read from offset {offset} anyway, pass topicId={id.Value}.");
 
     /// <summary>Returns what an offset was handed out for. Null if that is not known.</summary>
     public Origin? Find(Reader reader, long offset)
@@ -34,23 +33,17 @@ internal sealed class BareOffsets(TimeProvider clock)
         }
     }
 
-    public bool IsFresh(Origin? origin) => origin?.HandedOutAt is { } time && clock.GetElapsedTime(time) < FreshFor;
+    /// <summary>Whether a reader of another topic holds the offset, so that it would be refused if it were handed out.</summary>
+    public bool IsDisputed(Reader reader, long offset, TopicId topic) => Find(reader, offset) is { Readers: > 0 } origin && origin.Topic != topic;
 
-    /// <summary>Whether a reader of another log holds the offset, so that it would be refused if it were handed out.</summary>
-    public bool IsDisputed(Reader reader, long offset, TopicId topic) => Find(reader, offset) is { } origin && !origin.IsHandedOutFor(topic);
-
-    /// <summary>Describes an offset that may belong to an earlier log. Its reader may come again, so handing it out does not clear it.</summary>
-    public BrokerException Doubt(Reader reader, long offset, TopicId topic)
+    /// <summary>Describes a bare offset of a lost history. Its reader then knows, and no longer holds it.</summary>
+    public BrokerException Refuse(Reader reader, long offset, TopicId topic, long common)
     {
         lock (_gate)
         {
-            Remove(reader, offset);
-            Put(reader, offset, new Origin(topic, ReadHistory.None, Readers: 1, HandedOutAt: null));
+            Leave(reader, offset);
         }
-        return new BrokerException(
-            BrokerErrorCode.OffsetOutOfRange,
-            $"'{reader.Topic}' was created anew, restored or promoted by force within the last 30 days, and offset {offset} may belong to its earlier "
-            + $"records. Read the partition again from its start. To read from offset {offset} anyway, pass topicId={topic.Value}.");
+        return ReadHistory.Stale(reader.Topic, offset, common, $"To read from offset {offset} anyway, pass topicId={topic.Value}.");
     }
 
     /// <summary>
@@ -65,13 +58,14 @@ internal sealed class BareOffsets(TimeProvider clock)
             {
                 Leave(reader, passed);
             }
-            Origin reached = Remove(reader, next) ?? new Origin(topic, history, Readers: 0, clock.GetTimestamp());
-            if (reached.IsHandedOutFor(topic))
+
+            // While another reader holds the offset, its topic and its history are the ones that may be lost.
+            Origin reached = Remove(reader, next) switch
             {
-                // While another reader holds the offset, its history is the one that may be lost.
-                ReadHistory oldest = reached.Readers > 0 ? reached.History : history;
-                reached = new Origin(topic, oldest, reached.Readers + 1, clock.GetTimestamp()) { From = offset };
-            }
+                null or { Readers: 0 } => new Origin(topic, history, Readers: 1) { From = offset },
+                var held when held.Topic == topic => held with { Readers = held.Readers + 1, From = offset },
+                var disputed => disputed,
+            };
             Put(reader, next, reached);
         }
     }
@@ -113,12 +107,9 @@ internal sealed class BareOffsets(TimeProvider clock)
     /// <param name="Topic">The topic.</param>
     /// <param name="History">Its history.</param>
     /// <param name="Readers">How many readers have got the offset, and have not gone on.</param>
-    /// <param name="HandedOutAt">The timestamp at which the last of them got it. Null if the offset was refused as doubtful.</param>
-    internal sealed record Origin(TopicId Topic, ReadHistory History, long Readers, long? HandedOutAt)
+    internal sealed record Origin(TopicId Topic, ReadHistory History, long Readers)
     {
         /// <summary>The offset from which the last of them came. Null if it began elsewhere.</summary>
         public long? From { get; init; }
-
-        public bool IsHandedOutFor(TopicId topic) => Topic == topic && HandedOutAt is not null;
     }
 }

@@ -28,7 +28,7 @@ internal sealed class ConsumeEndpoint(
     // Limits the work of one request in a long run of aborted transactions.
     private const int ReadsMax = 8;
 
-    private readonly BareOffsets _bareOffsets = new(clock);
+    private readonly BareOffsets _bareOffsets = new();
 
     public static void Map(RouteGroupBuilder api) =>
         api.MapGet("/topics/{topic}/partitions/{partition}/records", HandleAsync).Needs(RightTo.Fetch)
@@ -84,7 +84,7 @@ internal sealed class ConsumeEndpoint(
                 PartitionFetch fetch = result.Partitions[0];
                 if (await history.FindDivergenceAsync(broker.Partitions, fetch, offset, context.RequestAborted) is { } common)
                 {
-                    throw bare is null ? ReadHistory.Stale(topic, offset, common) : BareOffsets.Stale(topic, partition.Topic, offset, common);
+                    throw bare is null ? ReadHistory.Stale(topic, offset, common) : _bareOffsets.Refuse(bare, offset, partition.Topic, common);
                 }
                 if (fetch.Error != BrokerErrorCode.None)
                 {
@@ -102,7 +102,7 @@ internal sealed class ConsumeEndpoint(
                     ? WriteRaw(answer, context.Response, fetch, offset, history, level, room)
                     : WriteJson(answer, topic, fetch, offset, history, limit, encodings, level, room);
                 bool isFound = count > 0;
-                if (bare is not null && count > 1 && next < fetch.LastStableOffset && _bareOffsets.IsDisputed(bare, next, partition.Topic))
+                if (bare is not null && reads == 1 && count > 1 && next < fetch.LastStableOffset && _bareOffsets.IsDisputed(bare, next, partition.Topic))
                 {
                     // This reader would be refused there. A shorter page lets its next one pass over that offset.
                     limit = count - 1;
@@ -111,7 +111,7 @@ internal sealed class ConsumeEndpoint(
                 if (!isFound && room.IsCut)
                 {
                     result.Dispose();
-                    if (reads >= ReadsMax || !await room.WaitAsync(ending.Token))
+                    if (reads == ReadsMax || !await room.WaitAsync(ending.Token))
                     {
                         throw ResponseMemory.Refusal();
                     }
@@ -151,16 +151,11 @@ internal sealed class ConsumeEndpoint(
     /// <summary>Returns the history that a bare offset was handed out for. Refuses it if it may be one of another log.</summary>
     private async Task<ReadHistory> RequireHistoryAsync(BareOffsets.Reader reader, TopicPartition partition, long offset, CancellationToken ct)
     {
-        BareOffsets.Origin? origin = _bareOffsets.Find(reader, offset);
-        if (origin is not null && origin.Topic != partition.Topic)
+        if (_bareOffsets.Find(reader, offset) is { } origin)
         {
-            throw BareOffsets.Stale(reader.Topic, partition.Topic, offset, common: 0);
+            return origin.Topic == partition.Topic ? origin.History : throw _bareOffsets.Refuse(reader, offset, partition.Topic, common: 0);
         }
-        if (!_bareOffsets.IsFresh(origin) && await MayBeOfEarlierLogAsync(partition, offset, ct))
-        {
-            throw _bareOffsets.Doubt(reader, offset, partition.Topic);
-        }
-        return origin?.History ?? ReadHistory.None;
+        return await MayBeOfEarlierLogAsync(partition, offset, ct) ? throw BareOffsets.Doubtful(reader.Topic, partition.Topic, offset) : ReadHistory.None;
     }
 
     // The log start skips nothing.

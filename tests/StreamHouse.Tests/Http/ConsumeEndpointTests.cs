@@ -4,7 +4,6 @@ using StreamHouse.Contracts;
 using StreamHouse.FrontEnds.Http;
 using StreamHouse.FrontEnds.Http.Consume;
 using StreamHouse.Services.Reading;
-using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Http;
 
@@ -95,23 +94,26 @@ public sealed class ConsumeEndpointTests : HttpApiTest
     }
 
     [Fact]
-    public void An_offset_speaks_only_for_its_address_and_for_a_while()
+    public async Task A_reader_that_was_refused_and_begins_again_gets_past_its_former_offset()
     {
-        ManualTimeProvider clock = new();
-        BareOffsets offsets = new(clock);
-        BareOffsets.Reader reader = new("user", IPAddress.Loopback, "t", 0);
-        offsets.Move(reader, offset: null, next: 1, default, ReadHistory.None);
+        const string Path = "/v1/topics/t/partitions/0/records?limit=1";
+        await ProduceAsync(2);
+        await Server.GetAsync(Path);
+        await Server.GetAsync($"{Path}&offset=1");
+        await Server.SendAsync(HttpMethod.Delete, "/v1/topics/t");
+        await ProduceAsync(3);
+        (await Server.GetAsync($"{Path}&offset=2")).Status.ShouldBe(HttpStatusCode.RequestedRangeNotSatisfiable);
 
-        offsets.IsFresh(offsets.Find(reader, 1)).ShouldBeTrue();
-        offsets.IsFresh(offsets.Find(reader with { Address = IPAddress.IPv6Loopback }, 1)).ShouldBeFalse();
-        clock.Advance(BareOffsets.FreshFor);
-        offsets.IsFresh(offsets.Find(reader, 1)).ShouldBeFalse();
+        for (int offset = 0; offset < 3; offset++)
+        {
+            Values(await Server.GetAsync($"{Path}&offset={offset}")).ShouldBe([$"{offset}"]);
+        }
     }
 
     [Fact]
     public void An_offset_that_two_histories_have_handed_out_is_checked_against_the_older_one()
     {
-        BareOffsets offsets = new(PacedClock.Instance);
+        BareOffsets offsets = new();
         BareOffsets.Reader reader = new("user", IPAddress.Loopback, "t", 0);
 
         offsets.Move(reader, offset: null, next: 1, default, new ReadHistory(1, null));
@@ -123,7 +125,7 @@ public sealed class ConsumeEndpointTests : HttpApiTest
     [Fact]
     public void A_busy_reader_displaces_no_slow_one_and_readers_that_never_return_are_forgotten()
     {
-        BareOffsets offsets = new(PacedClock.Instance);
+        BareOffsets offsets = new();
         BareOffsets.Reader reader = new("user", IPAddress.Loopback, "t", 0);
         offsets.Move(reader, offset: null, next: 1, default, ReadHistory.None);
         offsets.Move(reader, offset: null, next: 1, default, ReadHistory.None);

@@ -130,9 +130,6 @@ public sealed class EventHistoryTests : IAsyncLifetime
         (await _http.GetStringAsync($"{Records}?offset=2&topicId={first["topicId"]}")).ShouldContain("new 2");
         (await _http.GetStringAsync($"{Records}?offset=1")).ShouldContain("new 1");
         (await _http.GetStringAsync($"{Records}?offset=1")).ShouldContain("new 1", customMessage: "The first answer may have been lost.");
-
-        await _http.GetStringAsync($"{Records}?offset=1&limit=1");
-        await RefusedAsync($"{Records}?offset=2", HttpStatusCode.RequestedRangeNotSatisfiable, "pass topicId=");
     }
 
     [Fact]
