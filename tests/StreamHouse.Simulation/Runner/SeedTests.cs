@@ -6,6 +6,8 @@ namespace StreamHouse.Simulation.Runner;
 
 public sealed class SeedTests
 {
+    private const string MixedName = "mixed";
+
     public static TheoryData<string> Scenarios => [.. AllScenarios.Every.Select(s => s.Name)];
 
     [Theory]
@@ -33,13 +35,14 @@ public sealed class SeedTests
     public void No_process_steps_aside_in_an_outage_for_all(ulong seed, string order) =>
         SeedRun.Run(new LostStores(), seed).Failure.ShouldBeNull(order);
 
-    // One process runs all scenarios, because each new process compiles the engine's hot methods again.
+    // One process runs all scenarios, because each new process compiles the engine's hot methods again. CI has time only for the one with all features.
     [Fact]
     [Full]
     public async Task The_same_seed_gives_the_same_trace_in_a_fresh_process()
     {
         const ulong seed = 2;
-        ProcessStartInfo start = new(Environment.ProcessPath!, ["simulate", "--seeds", seed.ToString(CultureInfo.InvariantCulture), "--no-shrink"])
+        string[] only = Tier.IsLong ? [] : ["--scenario", MixedName];
+        ProcessStartInfo start = new(Environment.ProcessPath!, ["simulate", "--seeds", seed.ToString(CultureInfo.InvariantCulture), "--no-shrink", .. only])
         {
             RedirectStandardOutput = true,
         };
@@ -47,7 +50,7 @@ public sealed class SeedTests
         string[] there = (await other.StandardOutput.ReadToEndAsync()).Split('\n', StringSplitOptions.TrimEntries);
         await other.WaitForExitAsync();
 
-        foreach (Scenario scenario in AllScenarios.Every)
+        foreach (Scenario scenario in AllScenarios.Every.Where(scenario => Tier.IsLong || scenario.Name == MixedName))
         {
             SeedResult here = SharedRuns.Get(scenario.Name, seed);
             here.Steps.ShouldBeGreaterThan(1000);
