@@ -41,7 +41,7 @@
 #   regions    mirrors and active-active topics beside a librdkafka loop and JetStream; bench/regions.sh says what it needs
 #   split      a split under 20,000 records/s of librdkafka, beside CreatePartitions; ten rounds take about four minutes
 #   queues     work queues beside JetStream and RabbitMQ; bench/queues.sh says what it needs
-#   outbox     the saves and the relay of an outbox in PostgreSQL
+#   outbox     the saves and the relay of an outbox in PostgreSQL, and a shop beside Wolverine
 #   registry   look-ups of schemas, the checks of produced records, and the memory of 100,000 versions; needs wrk
 set -euo pipefail
 cd "$(dirname "$0")"

@@ -41,7 +41,7 @@ public sealed partial class GuideTests
     ];
 
     public static TheoryData<string, int> CSharpBlocks =>
-        [.. BlocksIn("csharp").Where(b => b.Page is not (AspirePage or TutorialPage)).Select(b => (b.Page, b.Line))];
+        [.. BlocksIn("csharp").Where(b => b.Page is not (AspirePage or TutorialPage) && !WolverineGuideTests.IsSample(b)).Select(b => (b.Page, b.Line))];
 
     [Theory]
     [MemberData(nameof(Pages))]
