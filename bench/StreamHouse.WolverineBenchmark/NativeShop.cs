@@ -10,7 +10,8 @@ internal sealed class NativeShop(bool billsInBatches) : IShop
 {
     public void Configure(HostApplicationBuilder builder, string server, string database)
     {
-        builder.Services.AddDbContext<Db>(db => db.UseNpgsql(database));
+        // Wolverine's registration builds the options only once too.
+        builder.Services.AddDbContext<Db>(db => db.UseNpgsql(database), optionsLifetime: ServiceLifetime.Singleton);
         builder.Services.AddStreamHouse(client => client.Addresses = [server]).AddOutbox<Db>($"shop-{Guid.NewGuid()}");
         if (billsInBatches)
         {
