@@ -11,7 +11,8 @@ namespace StreamHouse.Client.EntityFrameworkCore.Hooks;
 /// Suspends a retrying execution strategy in <see cref="OwnTransactions"/>, which it would refuse. EF's own way to suspend it would also turn off the
 /// retries of all other contexts that the user's code calls.
 /// </summary>
-internal sealed class YieldingStrategies(IServiceProvider services, IDbContextOptions options, ICurrentDbContext current) : IExecutionStrategyFactory
+internal sealed class YieldingStrategies(IServiceProvider services, IDbContextOptions options, ICurrentDbContext current)
+    : OwnTransactions, IExecutionStrategyFactory
 {
     private static readonly ConcurrentDictionary<Type, ObjectFactory> Providers = new();
 
@@ -20,7 +21,7 @@ internal sealed class YieldingStrategies(IServiceProvider services, IDbContextOp
     public IExecutionStrategy Create()
     {
         IExecutionStrategy strategy = _replaced.Create();
-        return strategy is ExecutionStrategy ? new Yielding(strategy, current.Context) : strategy;
+        return strategy is ExecutionStrategy ? new Yielding(strategy, this, current.Context) : strategy;
     }
 
     private static IExecutionStrategyFactory CreateReplaced(IServiceProvider services, IDbContextOptionsExtension provider) =>
@@ -33,17 +34,17 @@ internal sealed class YieldingStrategies(IServiceProvider services, IDbContextOp
         return ActivatorUtilities.CreateFactory(own.Last(static s => s.ServiceType == typeof(IExecutionStrategyFactory)).ImplementationType!, []);
     }
 
-    private sealed class Yielding(IExecutionStrategy retrying, DbContext db) : IExecutionStrategy
+    private sealed class Yielding(IExecutionStrategy retrying, OwnTransactions own, DbContext db) : IExecutionStrategy
     {
-        public bool RetriesOnFailure => !OwnTransactions.IsOpen(db) && retrying.RetriesOnFailure;
+        public bool RetriesOnFailure => !own.IsOpen(db) && retrying.RetriesOnFailure;
 
         public TResult Execute<TState, TResult>(
             TState state, Func<DbContext, TState, TResult> operation, Func<DbContext, TState, ExecutionResult<TResult>>? verifySucceeded) =>
-            OwnTransactions.IsOpen(db) ? operation(db, state) : retrying.Execute(state, operation, verifySucceeded);
+            own.IsOpen(db) ? operation(db, state) : retrying.Execute(state, operation, verifySucceeded);
 
         public Task<TResult> ExecuteAsync<TState, TResult>(
             TState state, Func<DbContext, TState, CancellationToken, Task<TResult>> operation,
             Func<DbContext, TState, CancellationToken, Task<ExecutionResult<TResult>>>? verifySucceeded, CancellationToken cancellationToken = default) =>
-            OwnTransactions.IsOpen(db) ? operation(db, state, cancellationToken) : retrying.ExecuteAsync(state, operation, verifySucceeded, cancellationToken);
+            own.IsOpen(db) ? operation(db, state, cancellationToken) : retrying.ExecuteAsync(state, operation, verifySucceeded, cancellationToken);
     }
 }

@@ -1,18 +1,18 @@
-using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using StreamHouse.Client.EntityFrameworkCore.Tables;
 
 namespace StreamHouse.Client.EntityFrameworkCore.Saving;
 
-/// <summary>The transactions that a save or the inbox keeps open around the user's code. Thread-safe.</summary>
-internal static class OwnTransactions
+/// <summary>The transactions that a save or the inbox keeps open around the user's code. A context's execution strategies derive from it.</summary>
+internal abstract class OwnTransactions
 {
-    private static readonly ConditionalWeakTable<DbContext, IDbContextTransaction> Last = [];
+    private IDbContextTransaction? _last;
 
     public static IDbContextTransaction Add(DbContext db, IDbContextTransaction transaction)
     {
-        Last.AddOrUpdate(db, transaction);
+        (db.GetService<IExecutionStrategyFactory>() as OwnTransactions)?._last = transaction;
         return transaction;
     }
 
@@ -20,5 +20,5 @@ internal static class OwnTransactions
     public static Task ThrowIfAbortedAsync(DbContext db, Io io) =>
         db.Database.ProviderName == TableAccess.Postgres ? io.ExecuteAsync(db, "SELECT 1") : Task.CompletedTask;
 
-    public static bool IsOpen(DbContext db) => Last.TryGetValue(db, out IDbContextTransaction? own) && own == db.Database.CurrentTransaction;
+    public bool IsOpen(DbContext db) => _last is not null && _last == db.Database.CurrentTransaction;
 }
