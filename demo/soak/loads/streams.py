@@ -53,10 +53,14 @@ def flow(stream: Stream, servers: Servers, period: Period) -> str:
     producer, consumer = servers.producer(), servers.consumer(f"{stream.topic}.readers")
     consumer.subscribe([stream.topic])
     times, read, sent = array("d"), [0] * stream.partitions, 0
+    inferred = array("q")
 
     def acknowledge(offset: int, sent_at: float, error: object, message: Message) -> None:
         require(not error, f"A record for {stream.topic} was not acknowledged: {error}")
-        require(message.offset() == offset, f"{stream.topic}/{message.partition()} has stored record {offset} at offset {message.offset()}.")
+        # If a batch has an unknown outcome and the next one is stored, librdkafka reports both, the first without offsets. The group checks those.
+        if message.offset() is None:
+            inferred.append(offset)
+        require(message.offset() in (offset, None), f"{stream.topic}/{message.partition()} has stored record {offset} at offset {message.offset()}.")
         times.extend((sent_at, sent_at + message.latency()))
 
     while time.time() < period.end or sum(read) < sent or len(producer):
@@ -77,7 +81,7 @@ def flow(stream: Stream, servers: Servers, period: Period) -> str:
             read[partition] = max(read[partition], offset + 1)
     consumer.close()
     (servers.folder / f"{stream.topic}.times").write_bytes(times.tobytes())
-    return f"{stream.topic}: {sent} records were acknowledged, and read at their offsets"
+    return f"{stream.topic}: {sent} records were acknowledged ({len(inferred)} without an offset), and read at their offsets"
 
 
 def reread(servers: Servers, period: Period) -> str:
