@@ -242,7 +242,7 @@ public sealed class TestServer : IAsyncDisposable
             WrapBroker = real => new FaultyBroker(broker = real, _faults),
         };
 
-        _ports.Dispose();
+        _ports.PrepareStart(_options.Settings);
         _faults.Open();
         _server = await StreamHouseServer.StartAsync(_options, Change, ct).ConfigureAwait(false);
         (_broker, _endpoints) = (broker, _server.Endpoints);

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Confluent.Kafka;
@@ -45,6 +46,24 @@ public sealed class TestServerTests
         await Should.ThrowAsync<InvalidOperationException>(() => server.CreateTopicAsync("u"));
         await server.RestartAsync();
         (await Clients.ReadAsync(server.HttpAddress, "t")).ShouldBe(["kept"]);
+    }
+
+    [Fact]
+    public async Task Ports_are_free_at_no_moment_of_a_restart()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Only Linux lets a server listen beside a reservation.");
+        await using TestServer server = await StartAsync();
+        string[] addresses = [$"kafka://{server.BootstrapServers}", server.GrpcAddress, server.HttpAddress];
+
+        Task restart = Task.Run(() => server.RestartAsync());
+
+        do
+        {
+            addresses.ShouldNotContain(address => IsFree(new Uri(address).Port));
+            await Task.Yield();
+        }
+        while (!restart.IsCompleted);
+        await restart;
     }
 
     [Theory]
@@ -246,6 +265,13 @@ public sealed class TestServerTests
 
         await server.DisposeAsync();
         forgotten.Reached.IsCanceled.ShouldBeTrue();
+    }
+
+    // For ProtocolType.Tcp, .NET would set SO_REUSEADDR, which shares a port that nobody listens on.
+    private static bool IsFree(int port)
+    {
+        using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Unspecified);
+        return Record.Exception(() => socket.Bind(new IPEndPoint(IPAddress.Loopback, port))) is null;
     }
 
     private static Task<TestServer> StartAsync() => TestServer.StartAsync(new TestServerOptions { Topics = { ["t"] = 1 } });
