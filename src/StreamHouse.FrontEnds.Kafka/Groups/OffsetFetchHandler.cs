@@ -21,6 +21,7 @@ internal sealed class OffsetFetchHandler(IBroker broker, TimeProvider clock) : I
 {
     private const short SeveralVersion = 8;
     private const short WholeErrorVersion = 2;
+    private const short StableVersion = 7;
     private const short TopicIdVersion = 10;
 
     private readonly PromisedEnds _promises = new(broker, clock);
@@ -76,7 +77,7 @@ internal sealed class OffsetFetchHandler(IBroker broker, TimeProvider clock) : I
         })],
     };
 
-    private static Response.Group Failed(OffsetFetchRequest.Group asked, KafkaErrorCode error) => new()
+    private static Response.Group Failed(OffsetFetchRequest.Group asked, KafkaErrorCode error, KafkaErrorCode ofPartitions = KafkaErrorCode.None) => new()
     {
         GroupId = asked.GroupId,
         ErrorCode = error,
@@ -84,9 +85,14 @@ internal sealed class OffsetFetchHandler(IBroker broker, TimeProvider clock) : I
         {
             Name = t.Name,
             TopicId = t.TopicId,
-            Partitions = [.. t.PartitionIndexes.Select(p => NotCommitted(p, KafkaErrorCode.None))],
+            Partitions = [.. t.PartitionIndexes.Select(p => NotCommitted(p, ofPartitions))],
         })],
     };
+
+    // After the group's error alone, librdkafka never asks again, and its consumer stands still. It does ask again for unstable offsets.
+    private static KafkaErrorCode PartitionErrorOf(KafkaErrorCode error, short version) =>
+        version >= StableVersion && error is KafkaErrorCode.NotCoordinator or KafkaErrorCode.CoordinatorLoadInProgress
+            ? KafkaErrorCode.UnstableOffsetCommit : KafkaErrorCode.None;
 
     private static Response.GroupPartition NotCommitted(int partition, KafkaErrorCode error) =>
         new() { PartitionIndex = partition, CommittedOffset = -1, Metadata = "", ErrorCode = error };
@@ -133,7 +139,8 @@ internal sealed class OffsetFetchHandler(IBroker broker, TimeProvider clock) : I
         }
         catch (BrokerException e)
         {
-            return Failed(asked, KafkaErrors.OfOffsetFetch(e.Code));
+            KafkaErrorCode error = KafkaErrors.OfOffsetFetch(e.Code);
+            return Failed(asked, error, PartitionErrorOf(error, call.Version));
         }
     }
 
