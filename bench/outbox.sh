@@ -7,7 +7,7 @@ outbox_orders=20000
 outbox_shop() { # command, database, argument
   local port=${outbox_url##*:} program=eng/shop-service/bin/Release/net10.0/shop-service server=$STREAMHOUSE_ADDR
   case $1 in
-    wolverine | single | batches) program=bench/StreamHouse.WolverineBenchmark/bin/Release/net10.0/StreamHouse.WolverineBenchmark ;;
+    plain | wolverine | single | batches) program=bench/StreamHouse.WolverineBenchmark/bin/Release/net10.0/StreamHouse.WolverineBenchmark ;;
   esac
   [ "$1" != wolverine ] || server=$kafka_address
   timeout 300 $program "$1" "$server" \
@@ -41,7 +41,7 @@ round_outbox() {
   outbox_figures outbox_row_ empty save row
   outbox_figures outbox_record_ empty save record
   local kind
-  for kind in wolverine single batches; do outbox_figures "outbox_${kind}_" template0 $kind $outbox_orders; done
+  for kind in plain wolverine single batches; do outbox_figures "outbox_${kind}_" template0 $kind $outbox_orders; done
 }
 
 table_outbox() {
@@ -52,6 +52,7 @@ table_outbox() {
   echo "| 64 savers, each save with a second plain row, saves/s | $(summary outbox_row_rate) | |"
   echo "| 64 savers, each save with a record, saves/s | $(summary outbox_record_rate) | 0.8 of that |"
   heading "orders that are placed and billed in a processor second" "service, database and server" "the service alone"
+  echo "| the two saves, without any message | $(summary outbox_plain_machine) | $(summary outbox_plain_service) |"
   echo "| Wolverine's outbox and inbox, over Kafka's port | $(summary outbox_wolverine_machine) | $(summary outbox_wolverine_service) |"
   echo "| ours | $(summary outbox_single_machine) | $(summary outbox_single_service) |"
   echo "| ours, with a batch handler | $(summary outbox_batches_machine) | $(summary outbox_batches_service) |"

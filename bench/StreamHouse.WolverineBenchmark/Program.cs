@@ -13,13 +13,18 @@ internal static class Program
 
     private static async Task<int> Main(string[] args)
     {
-        if (args is not [("wolverine" or "single" or "batches") and var kind, var server, var database, var count])
+        if (args is not [("plain" or "wolverine" or "single" or "batches") and var kind, var server, var database, var count])
         {
-            await Console.Error.WriteLineAsync("usage: wolverine|single|batches SERVER DATABASE ORDERS");
+            await Console.Error.WriteLineAsync("usage: plain|wolverine|single|batches SERVER DATABASE ORDERS");
             return 2;
         }
         int orders = int.Parse(count, CultureInfo.InvariantCulture);
-        IShop shop = kind == "wolverine" ? new WolverineShop() : new NativeShop(billsInBatches: kind == "batches");
+        IShop shop = kind switch
+        {
+            "plain" => new PlainShop(),
+            "wolverine" => new WolverineShop(),
+            _ => new NativeShop(billsInBatches: kind == "batches"),
+        };
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.SetMinimumLevel(LogLevel.Warning).AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
         shop.Configure(builder, server, database);
