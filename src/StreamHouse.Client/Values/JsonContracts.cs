@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Text.Json;
@@ -8,14 +9,14 @@ namespace StreamHouse.Client.Values;
 /// <summary>Changes System.Text.Json's defaults where they would silently drop data.</summary>
 internal static class JsonContracts
 {
-    /// <summary>Returns a copy of options that writes public fields, and refuses a member whose value it would write only in part.</summary>
+    /// <summary>Returns a copy of options that writes public fields, reads what it has written, and refuses a member that it would write in part.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Trimming turns the switch off.")]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Trimming turns the switch off.")]
     public static JsonSerializerOptions Lossless(JsonSerializerOptions given)
     {
         IJsonTypeInfoResolver resolver = given.TypeInfoResolver
             ?? (JsonSerializer.IsReflectionEnabledByDefault ? new DefaultJsonTypeInfoResolver() : JsonTypeInfoResolver.Combine());
-        resolver = resolver.WithAddedModifier(DropDelegateFields).WithAddedModifier(GuardDerived);
+        resolver = resolver.WithAddedModifier(DropDelegateFields).WithAddedModifier(GuardDerived).WithAddedModifier(AddHiddenSetters);
         JsonSerializerOptions options = new(given) { IncludeFields = true, TypeInfoResolver = resolver };
         options.MakeReadOnly();
         return options;
@@ -36,6 +37,29 @@ internal static class JsonContracts
             }
         }
     }
+
+    // Without a public setter, a member would be written and then read as 0 or as empty.
+    private static void AddHiddenSetters(JsonTypeInfo type)
+    {
+        foreach (JsonPropertyInfo member in type.Properties)
+        {
+            bool isReadable = !member.PropertyType.IsAbstract || member.PropertyType.IsAssignableTo(typeof(IEnumerable));
+            if (isReadable && member is { Get: not null, Set: null, AssociatedParameter: null, IsExtensionData: false })
+            {
+                member.Set = HiddenSetterOf(member.AttributeProvider);
+            }
+        }
+    }
+
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "If trimming has hidden the field, the member keeps its initial value.")]
+    private static Action<object, object?>? HiddenSetterOf(ICustomAttributeProvider? member) => member switch
+    {
+        FieldInfo field => field.SetValue,
+        PropertyInfo { SetMethod: not null } property => property.SetValue,
+        PropertyInfo property =>
+            HiddenSetterOf(property.DeclaringType!.GetField($"<{property.Name}>k__BackingField", BindingFlags.Instance | BindingFlags.NonPublic)),
+        _ => null,
+    };
 
     private static void GuardDerived(JsonTypeInfo declared)
     {

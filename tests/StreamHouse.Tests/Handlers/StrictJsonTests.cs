@@ -54,6 +54,21 @@ public sealed partial class StrictJsonTests
     }
 
     [Fact]
+    public void Members_without_a_public_setter_are_read_as_they_were_written()
+    {
+        Basket sent = new() { Lines = { "tea", "milk" } };
+        sent.Pay(9.5m);
+
+        foreach (JsonRecordSerializer serializer in Serializers)
+        {
+            Basket read = Read<Basket>(serializer, Write(serializer, sent));
+
+            (read.Id, read.Total, string.Join(' ', read.Lines), read.Count).ShouldBe((sent.Id, 9.5m, "tea milk", 2));
+            Should.Throw<JsonException>(() => Read<Basket>(serializer, "{}")).Message.ShouldContain("'total'");
+        }
+    }
+
+    [Fact]
     public void A_nullable_member_stays_required_if_it_says_so()
     {
         Should.Throw<JsonException>(() => Read<Signed>(JsonRecordSerializer.Default, "{}"));
@@ -112,11 +127,25 @@ public sealed partial class StrictJsonTests
         public int Twice => 2 * Count;
     }
 
+    private sealed class Basket
+    {
+        public Guid Id { get; } = Guid.NewGuid();
+
+        public List<string> Lines { get; } = [];
+
+        public decimal Total { get; private set; }
+
+        public int Count => Lines.Count;
+
+        public void Pay(decimal sum) => Total += sum;
+    }
+
     private sealed record Signed([property: JsonRequired] string? By, [property: JsonIgnore] int Cached);
 
     private sealed record Payment(Method By, Method? Or, Level Level);
 
     [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
     [JsonSerializable(typeof(Paid))]
+    [JsonSerializable(typeof(Basket))]
     private sealed partial class OfPaid : JsonSerializerContext;
 }
