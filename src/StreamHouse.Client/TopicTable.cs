@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using System.Runtime.ExceptionServices;
+using System.Text;
 using System.Text.Unicode;
 using StreamHouse.Client.Async;
 using StreamHouse.Client.Values;
@@ -17,13 +19,16 @@ public sealed class TopicTable<T> : IAsyncDisposable
     // More partitions move keys. Partitions are read side by side, so only the timestamps tell which has the newer value.
     private readonly Dictionary<string, (int Partition, DateTimeOffset Time)> _origins = new(StringComparer.Ordinal);
 
+    // While the table loads, a later record of the key may still replace one of these.
+    private readonly Dictionary<(int Partition, string Key), UnreadableRecordException> _unreadable = [];
+
     internal TopicTable(StreamHouseClient client, string topic)
     {
         _following = FollowAsync(client, topic, _closing.Token);
         Loaded = Task.WhenAny(_loaded.Task, _following).Unwrap();
     }
 
-    /// <summary>Completes when the table has all records that were readable when it was opened. It fails if one of them is unreadable.</summary>
+    /// <summary>Completes when the table has all records that were readable when it was opened. It fails if a key's last one is unreadable.</summary>
     public Task Loaded { get; }
 
     /// <summary>The values by key. A key that is no UTF-8 text appears as <c>0x</c> and hex digits.</summary>
@@ -50,7 +55,17 @@ public sealed class TopicTable<T> : IAsyncDisposable
         {
             foreach (ConsumedRecord record in batch.CopyRecords().Where(record => record.Key is not null))
             {
-                Apply((await reader.ReadAsync(record, ct).OffContext())!);
+                ReadOnlyMemory<byte> bytes = record.Key!.Value;
+                string key = Utf8.IsValid(bytes.Span) ? Encoding.UTF8.GetString(bytes.Span) : $"0x{Convert.ToHexString(bytes.Span)}";
+                try
+                {
+                    Apply(key, (await reader.ReadAsync(record, ct).OffContext())!);
+                    _unreadable.Remove((record.Partition, key));
+                }
+                catch (UnreadableRecordException e) when (!_loaded.Task.IsCompleted)
+                {
+                    _unreadable[(record.Partition, key)] = e;
+                }
             }
             Reach(batch.Partition, batch.NextOffset);
         }
@@ -59,15 +74,18 @@ public sealed class TopicTable<T> : IAsyncDisposable
         {
             if (offset >= missing.GetValueOrDefault(partition) && missing.Remove(partition) && missing.Count == 0)
             {
+                if (_unreadable.Values.FirstOrDefault() is { } unreadable)
+                {
+                    ExceptionDispatchInfo.Throw(unreadable);
+                }
                 _origins.Keys.Where(key => !_rows.ContainsKey(key)).ToList().ForEach(key => _origins.Remove(key));
                 _loaded.SetResult();
             }
         }
     }
 
-    private void Apply(ConsumedRecord<T> record)
+    private void Apply(string key, ConsumedRecord<T> record)
     {
-        string key = Utf8.IsValid(record.KeyBytes.Span) ? record.Key! : $"0x{Convert.ToHexString(record.KeyBytes.Span)}";
         if (_origins.TryGetValue(key, out (int Partition, DateTimeOffset Time) last) && last.Partition != record.Partition && last.Time > record.Timestamp)
         {
             return;

@@ -47,6 +47,18 @@ public sealed class TopicTableTests : HandlerRig
     }
 
     [Fact]
+    public async Task Unreadable_record_does_no_harm_once_its_key_has_another_value()
+    {
+        await Producer.SendAsync("orders", "k", "no json");
+        await Producer.SendAsync("orders", "k", new Order(2));
+
+        await using TopicTable<Order> table = Client.OpenTable<Order>("orders");
+        await table.Loaded.WaitAsync(Ct);
+
+        table.Rows["k"].Id.ShouldBe(2);
+    }
+
+    [Fact]
     public async Task Empty_table_is_loaded_and_one_that_cannot_read_says_so()
     {
         await using TopicTable<Order> early = Client.OpenTable<Order>("orders");
