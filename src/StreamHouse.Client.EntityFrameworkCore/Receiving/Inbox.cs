@@ -97,7 +97,7 @@ internal sealed class Inbox<TContext>(TimeSpan? retention) : IRecordInbox
         return known.KeptMs;
     }
 
-    // Deletes a portion of the expired rows. If more remain, the next record deletes the next portion.
+    // Deletes all expired rows, in portions. The next record may belong to another tenant's database, so it cannot continue.
     private async Task SweepAsync(DbContext db, long nowMs, CancellationToken ct)
     {
         long due = Volatile.Read(ref _sweepAt);
@@ -106,10 +106,9 @@ internal sealed class Inbox<TContext>(TimeSpan? retention) : IRecordInbox
             return;
         }
         IQueryable<InboxRow> oldest = db.Rows<InboxRow>().Where(row => row.ExpiresMs <= nowMs).OrderBy(row => row.ExpiresMs).Take(SweptRowsMax);
-        if (await oldest.MaxAsync(row => (long?)row.ExpiresMs, ct).OffContext() is { } through
-            && await db.Rows<InboxRow>().Where(row => row.ExpiresMs <= through).ExecuteDeleteAsync(ct).OffContext() >= SweptRowsMax)
+        while (await oldest.MaxAsync(row => (long?)row.ExpiresMs, ct).OffContext() is { } through)
         {
-            Volatile.Write(ref _sweepAt, 0);
+            await db.Rows<InboxRow>().Where(row => row.ExpiresMs <= through).ExecuteDeleteAsync(ct).OffContext();
         }
     }
 }

@@ -1,6 +1,8 @@
 using System.Transactions;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
+using Microsoft.EntityFrameworkCore.ChangeTracking.Internal;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using StreamHouse.Client.EntityFrameworkCore.Tables;
 
@@ -15,7 +17,7 @@ internal sealed class Notes(DbContext db)
     private ScopeGuard? _scope;
 
     // Each counts notes from the first one on.
-    private int _written, _tried, _beforeTransaction;
+    private int _written, _tried, _beforeTransaction, _afterStatements;
     private bool _isUnaccepted, _hasFailed, _isDoubtful;
 
     public int Count => _rows.Count;
@@ -30,15 +32,17 @@ internal sealed class Notes(DbContext db)
     public bool AreDoubtful => _isDoubtful || AreRolledBack;
 
     /// <summary>Whether the context has changes that no save has written.</summary>
-    public bool HasUnsavedChanges => !_isUnaccepted && db.ChangeTracker.HasChanges();
+    public bool HasUnsavedChanges => !_isUnaccepted && (db.GetService<IStateManager>().ChangedCount > 0 || db.ChangeTracker.HasChanges());
 
-    /// <summary>Whether some can only tell of statements that have run in the present transaction, such as <c>ExecuteUpdate</c>.</summary>
-    public bool FollowStatements => (AreOfTransaction || _scope is { HasFailed: false }) && Count > _tried && !AreDoubtful && !HasUnsavedChanges;
+    /// <summary>Whether some may tell of statements that have run in the present transaction. No change was pending at their time, or none is now.</summary>
+    public bool FollowStatements => AreUndecided && (_afterStatements > _written || (Count > _tried && !AreDoubtful && !HasUnsavedChanges));
 
     /// <summary>The id of a transaction that was begun elsewhere. The context does not learn how it ends.</summary>
     public Guid? Borrowed { get; set; }
 
     public Transaction? Ambient => Transaction.Current ?? db.Database.GetEnlistedTransaction();
+
+    private bool AreUndecided => AreOfTransaction || _scope is { HasFailed: false };
 
     private bool AreRolledBack => (_transaction is not null && !AreOfTransaction) || _scope?.HasFailed == true;
 
@@ -66,6 +70,10 @@ internal sealed class Notes(DbContext db)
             _scope.IsUnsaved = true;
         }
         _rows.Add(row);
+        if (AreUndecided && _afterStatements <= _written && !HasUnsavedChanges)
+        {
+            _afterStatements = Count;
+        }
     }
 
     /// <summary>Returns their rows in order. Only a serializer that asks the registry completes later.</summary>
@@ -94,6 +102,7 @@ internal sealed class Notes(DbContext db)
     {
         _rows.RemoveRange(0, _written);
         (_tried, _beforeTransaction) = (Math.Max(0, _tried - _written), Math.Max(0, _beforeTransaction - _written));
+        _afterStatements = Math.Max(0, _afterStatements - _written);
         (_written, _isUnaccepted) = (0, false);
         Keep(Count);
     }
@@ -146,6 +155,7 @@ internal sealed class Notes(DbContext db)
     {
         _rows.RemoveRange(count, Count - count);
         (_written, _tried, _beforeTransaction) = (Math.Min(_written, count), Math.Min(_tried, count), Math.Min(_beforeTransaction, count));
+        _afterStatements = Math.Min(_afterStatements, count);
         if (count == 0)
         {
             _scope?.IsUnsaved = false;

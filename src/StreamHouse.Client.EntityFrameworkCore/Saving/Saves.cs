@@ -11,6 +11,7 @@ namespace StreamHouse.Client.EntityFrameworkCore.Saving;
 internal sealed class Saves(DbContext db, IChangeWriter writer)
 {
     private const string Repeat = "Use a new context or call ChangeTracker.Clear, and repeat the work.";
+    private const string SaveFirst = "The transaction has unsaved records, and the context has unsaved changes. Call SaveChanges first.";
 
     private IDbContextTransaction? _own, _broken;
     private OutboxLink? _toWake;
@@ -124,7 +125,7 @@ internal sealed class Saves(DbContext db, IChangeWriter writer)
         }
         else if (Notes.HasUnwritten && Notes.AreOfTransaction)
         {
-            throw new InvalidOperationException("The transaction has unsaved records, and the context has unsaved changes. Call SaveChanges first.");
+            throw new InvalidOperationException(SaveFirst);
         }
     }
 
@@ -139,10 +140,15 @@ internal sealed class Saves(DbContext db, IChangeWriter writer)
     /// <summary>EF does not tell which savepoint a rollback goes to. So the records from before each one are stored, and the database decides.</summary>
     public async Task OnSavepointAsync(Io io)
     {
-        if (!_isWriting && Notes.FollowStatements)
+        if (_isWriting || !Notes.FollowStatements)
         {
-            Notes.OnStored(await StoreAsync(io).OffContext());
+            return;
         }
+        if (Notes.HasUnsavedChanges)
+        {
+            throw new InvalidOperationException(SaveFirst);
+        }
+        Notes.OnStored(await StoreAsync(io).OffContext());
     }
 
     public void OnRolledBack()

@@ -8,7 +8,7 @@ namespace StreamHouse.Client.EntityFrameworkCore.Tables;
 /// <summary>A record in the outbox. The classes of all tables are public and not sealed, because EF's proxies need that.</summary>
 public class OutboxRecord
 {
-    internal const string IdHeader = "streamhouse.outbox.id";
+    internal const string IdHeader = Values.TypeHeader.OutboxIdHeader;
 
     /// <summary>The database counts it up. Numbers have gaps, and a lower one can commit later.</summary>
     [Key, Column("number")]

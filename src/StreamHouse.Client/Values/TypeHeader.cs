@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
 using System.Text;
 using StreamHouse.PlainText;
 using StreamHouse.Records;
@@ -9,6 +10,7 @@ namespace StreamHouse.Client.Values;
 internal static class TypeHeader
 {
     public const int NameBytesMax = 1024;
+    public const string OutboxIdHeader = "streamhouse.outbox.id";
 
     /// <summary>Returns the headers with the value's type as the last one. It replaces a type that was copied from another record.</summary>
     /// <param name="room">Holds the result if it is large enough.</param>
@@ -19,13 +21,21 @@ internal static class TypeHeader
             return headers;
         }
         Span<RecordHeader> all = headers.Length < room.Length ? room : new RecordHeader[headers.Length + 1];
-        int count = 0;
+        (int count, bool isRetyped) = (0, false);
         foreach (RecordHeader header in headers)
         {
             if (header.Key != RecordTypeAttribute.Header)
             {
                 all[count++] = header;
             }
+            else
+            {
+                isRetyped |= !header.Value.GetValueOrDefault().Span.SequenceEqual(own.Value!.Value.Span);
+            }
+        }
+        if (isRetyped)
+        {
+            DeriveOutboxId(all[..count], own.Value!.Value.Span);
         }
         all[count] = own;
         return all[..(count + 1)];
@@ -41,6 +51,18 @@ internal static class TypeHeader
 
     /// <summary>Like <see cref="Find"/>, but for a message.</summary>
     public static string? FindPrintable(IReadOnlyList<RecordHeader> headers) => Find(headers) is { } name ? ForeignText.Printable(name) : null;
+
+    // Two commands that follow from one event can have the same key and JSON. With the event's id, an inbox would take the second for a copy.
+    private static void DeriveOutboxId(Span<RecordHeader> headers, ReadOnlySpan<byte> type)
+    {
+        foreach (ref RecordHeader header in headers)
+        {
+            if (header is { Key: OutboxIdHeader, Value: { } id })
+            {
+                header = RecordHeader.FromText(OutboxIdHeader, new Guid(SHA256.HashData([.. id.Span, .. type]).AsSpan(0, 16)).ToString());
+            }
+        }
+    }
 
     /// <summary>Room on the stack for the headers of a usual record.</summary>
     [InlineArray(8)]

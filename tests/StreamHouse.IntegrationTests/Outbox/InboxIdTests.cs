@@ -60,6 +60,37 @@ public sealed class InboxIdTests() : OutboxRig(DatabaseKind.Sqlite)
     }
 
     [Fact]
+    public async Task Commands_with_the_same_json_that_follow_from_one_event_get_their_own_ids()
+    {
+        const string IdHeader = "streamhouse.outbox.id";
+        RecordHeader[] inherited = [RecordHeader.FromText(IdHeader, $"{Guid.NewGuid()}"), RecordHeader.FromText(RecordTypeAttribute.Header, "Order")];
+        await using Producer producer = Client.CreateProducer();
+        List<Guid> ids = [];
+
+        foreach (object command in (object[])[new Reserve(1), new Charge(1), new Reserve(1)])
+        {
+            await producer.SendAsync("orders", "ann", command, inherited, ct: Ct);
+            ids.Add(Guid.Parse((await Server.NextAsync<byte[]>("orders", Eventually.Limit, Ct)).Headers.TextOf(IdHeader)!));
+        }
+
+        (ids[0] == ids[1], ids[0] == ids[2]).ShouldBe((false, true));
+    }
+
+    [Fact]
+    public async Task One_record_sweeps_all_expired_ids_of_its_database()
+    {
+        Db.AddRange(Enumerable.Range(0, 1001).Select(number => new InboxRow { Group = "billing", RecordId = $"{number}", ExpiresMs = number }));
+        await Db.SaveChangesAsync(Ct);
+        await using Producer producer = Client.CreateProducer();
+        await producer.SendAsync("orders", "ann", new Order("ann", 1, Guid.NewGuid()), Ct);
+
+        await StartBillingAsync(Server.GrpcAddress, isQueue: false);
+
+        await Eventually.ValueAsync(ReadBilledAsync, billed => billed.Count == 1, explain: _ => Explain());
+        (await Db.Set<InboxRow>().CountAsync(Ct)).ShouldBe(1);
+    }
+
+    [Fact]
     public void Ids_stay_the_same_and_fit_their_column()
     {
         const string Id = "00112233-4455-6677-8899-aabbccddeeff";
@@ -113,4 +144,8 @@ public sealed class InboxIdTests() : OutboxRig(DatabaseKind.Sqlite)
             handler.Parallelism = 1;
         }
     }
+
+    private sealed record Reserve(int Order);
+
+    private sealed record Charge(int Order);
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -116,6 +117,21 @@ public sealed class PublishingTests() : OutboxRig(DatabaseKind.Sqlite)
     }
 
     [Fact]
+    public async Task A_context_with_an_outbox_saves_in_the_memory_of_a_users_test()
+    {
+        IHost host = await StartAsync(outbox => outbox.Relays = false, services => services
+            .AddOutbox<MemoryDb>("memory", outbox => outbox.Relays = false)
+            .AddDbContext<MemoryDb>(db => db.UseInMemoryDatabase(Name).AddInterceptors(new AfterSave())
+                .ConfigureWarnings(warnings => warnings.Ignore(CoreEventId.ManyServiceProvidersCreatedWarning))));
+        MemoryDb db = host.Services.GetRequiredService<MemoryDb>();
+
+        db.Invoices.Add(new Invoice());
+        await db.SaveChangesAsync(Ct);
+
+        (await db.Invoices.CountAsync(Ct)).ShouldBe(1);
+    }
+
+    [Fact]
     public async Task A_handler_with_the_inbox_cannot_take_a_factory_of_its_context()
     {
         Task start = StartAsync(more: services => services.AddScoped<Repository>().AddQueue<Order, Using<Repository>>(
@@ -187,6 +203,17 @@ public sealed class PublishingTests() : OutboxRig(DatabaseKind.Sqlite)
     private class TenantDb(DbContextOptions options) : DbContext(options)
     {
         protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddStreamHouseTables();
+    }
+
+    private sealed class MemoryDb(DbContextOptions<MemoryDb> options) : TenantDb(options)
+    {
+        public DbSet<Invoice> Invoices => Set<Invoice>();
+    }
+
+    private sealed class AfterSave : SaveChangesInterceptor
+    {
+        public override ValueTask<int> SavedChangesAsync(SaveChangesCompletedEventData eventData, int result, CancellationToken cancellationToken = default) =>
+            new(result);
     }
 
     private sealed record Repository(IDbContextFactory<ShopDb> Contexts);

@@ -80,16 +80,53 @@ public sealed class UndoneWorkTests() : OutboxRig(DatabaseKind.Sqlite)
         (await Db.Set<OutboxRecord>().OrderBy(row => row.Number).Select(row => row.Topic).ToListAsync(Ct)).ShouldBe(["before", "kept"]);
     }
 
-    [Fact]
-    public async Task A_transaction_cannot_commit_after_the_record_of_its_statement_was_cleared()
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task A_transaction_cannot_commit_after_the_record_of_its_statement_was_cleared(bool addsEntity, bool failsSave)
     {
         await using IDbContextTransaction transaction = await Db.Database.BeginTransactionAsync(Ct);
         await Db.Orders.ExecuteDeleteAsync(Ct);
         Db.Publish("orders", "ann", "cancelled");
+        if (addsEntity)
+        {
+            Db.Add(new Invoice());
+        }
+        if (failsSave)
+        {
+            Hooks.After(Insert, () => throw new FormatException());
+            await Should.ThrowAsync<DbUpdateException>(Db.SaveChangesAsync(Ct));
+        }
 
         Db.ChangeTracker.Clear();
 
         (await Should.ThrowAsync<InvalidOperationException>(transaction.CommitAsync(Ct))).Message.ShouldContain("ChangeTracker.Clear");
+    }
+
+    [Fact]
+    public async Task A_transaction_can_repeat_work_whose_record_was_cleared_with_its_entity()
+    {
+        await using IDbContextTransaction transaction = await Db.Database.BeginTransactionAsync(Ct);
+        Hooks.After(Insert, () => throw new FormatException());
+        await Should.ThrowAsync<DbUpdateException>(PlaceAsync(1));
+
+        Db.ChangeTracker.Clear();
+        await PlaceAsync(1);
+        await transaction.CommitAsync(Ct);
+
+        (await Db.Orders.CountAsync(Ct), await Db.Set<OutboxRecord>().CountAsync(Ct)).ShouldBe((1, 1));
+    }
+
+    [Fact]
+    public async Task A_savepoint_is_refused_if_a_record_may_belong_before_or_after_it()
+    {
+        await using IDbContextTransaction transaction = await Db.Database.BeginTransactionAsync(Ct);
+        await Db.Orders.ExecuteDeleteAsync(Ct);
+        Db.Publish("orders", "ann", "cancelled");
+        Db.Add(new Invoice());
+
+        (await Should.ThrowAsync<InvalidOperationException>(transaction.CreateSavepointAsync("s", Ct))).Message.ShouldContain("Call SaveChanges");
     }
 
     [Theory]
