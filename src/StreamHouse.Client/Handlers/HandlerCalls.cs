@@ -142,7 +142,9 @@ internal sealed class HandlerCalls
         {
             Exception error = e is MissingServiceException ? e.InnerException! : e;
             ClientSpans.Fail(span, error);
-            Step step = e is MissingServiceException or InboxUnavailableException ? Step.Preparing : Step.Handling;
+
+            // Middleware can choose a database for each record. The records of the others must pass one whose database is away.
+            Step step = e is MissingServiceException || (e is InboxUnavailableException && !_hasMiddleware) ? Step.Preparing : Step.Handling;
             return new Failure(step, error, route.Options) { Outage = route.Outage };
         }
         route.Outage.Succeeded();
@@ -154,9 +156,15 @@ internal sealed class HandlerCalls
     {
         IHandlerMiddleware[] chain = [.. Create<IEnumerable<IHandlerMiddleware>>(scope, typeof(IEnumerable<IHandlerMiddleware>))];
         HandlerContext context = new(_handlers.Group, Array.ConvertAll(jobs, route.Untyped), scope);
+        int calls = 0;
         return NextAsync(0);
 
-        Task NextAsync(int at) => at < chain.Length ? chain[at].InvokeAsync(context, () => NextAsync(at + 1), ct) : InvokeAsync(scope, route, jobs, ct);
+        Task NextAsync(int at) => at < chain.Length ? chain[at].InvokeAsync(context, () => NextAsync(at + 1), ct) : CallHandlerAsync();
+
+        // The inbox's context still has the changes of the first call, and would save them too.
+        Task CallHandlerAsync() => ++calls > 1 && route.Options.Inbox is not null
+            ? throw new InvalidOperationException("With the inbox, middleware may call next only once. Each attempt needs a new scope.")
+            : InvokeAsync(scope, route, jobs, ct);
     }
 
     private Task InvokeAsync(IServiceProvider scope, HandlerRoute route, Job[] jobs, CancellationToken ct)

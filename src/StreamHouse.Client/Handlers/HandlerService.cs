@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using StreamHouse.Client.Async;
@@ -9,12 +10,14 @@ internal sealed class HandlerService : BackgroundService, IHealthCheck
 {
     private readonly Lanes _lanes;
     private readonly HandlerMember[] _members;
+    private readonly CancellationToken _hostStopping;
 
     public HandlerService(IServiceProvider services, StreamHouseClient client, HandlerSet handlers)
     {
         Pipeline = new Pipeline(services, client, handlers);
         _lanes = new Lanes(Pipeline);
         _members = [new(Pipeline, _lanes, handlers.Topic), new(Pipeline, _lanes, Redrives.TopicOf(handlers.Topic, handlers.Group))];
+        _hostStopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
     }
 
     public Pipeline Pipeline { get; }
@@ -25,7 +28,8 @@ internal sealed class HandlerService : BackgroundService, IHealthCheck
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
+        // A host stops its services one after the other, but has only 30 s for all of them.
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, _hostStopping);
         Task[] running = Array.ConvertAll(_members, member => member.RunAsync(ending.Token));
         // An unexpected error of one member must reach the host.
         await Task.WhenAny(running).OffContext();

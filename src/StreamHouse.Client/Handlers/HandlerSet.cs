@@ -18,6 +18,9 @@ internal sealed class HandlerSet(string topic, string group)
     /// <summary>The largest batch of any handler.</summary>
     public int BatchSize { get; private set; } = 1;
 
+    /// <summary>Whether any handler takes its records one by one.</summary>
+    public bool HasSingles { get; private set; }
+
     /// <summary>A consumer that skips other types usually meets very many. After each start, their wait would hold up its keys.</summary>
     public TimeSpan UnknownTypeWait => Shared.UnknownTypeWait ?? (Shared.SkipOtherTypes && !IsQueue ? TimeSpan.Zero : UnknownTypes.DefaultWait);
 
@@ -44,6 +47,7 @@ internal sealed class HandlerSet(string topic, string group)
         Shared.BatchHeader ??= options.BatchHeader;
         options.BatchSize = handler.IsAssignableTo(typeof(IBatchHandler<T>)) ? options.BatchSize : 1;
         BatchSize = Math.Max(BatchSize, options.BatchSize);
+        HasSingles |= options.BatchSize == 1;
         Shared.SkipOtherTypes |= options.SkipOtherTypes;
         Shared.OnFailure = options.OnFailure == HandlerFailure.StopPartition ? options.OnFailure : Shared.OnFailure;
         Shared.Retry = _handlers.Count == 0 ? options.Retry : Shared.Retry;

@@ -12,7 +12,8 @@ internal sealed class Lanes
 
     private readonly Channel<(PartitionProgress, RecordRun)>[] _lanes;
     private readonly Channel<bool> _freed = Channel.CreateBounded<bool>(1);
-    private readonly Lock _dispatching = new();
+    private readonly Lock _dispatching = new(), _joining = new();
+    private readonly Dictionary<(int Lane, PartitionProgress), RecordRun> _untaken = [];
     private readonly RecordRun?[] _filling;
     private readonly Pipeline _pipeline;
     private long _waitingBytes;
@@ -22,7 +23,10 @@ internal sealed class Lanes
     {
         (_pipeline, _filling) = (pipeline, new RecordRun[pipeline.Handlers.Shared.Parallelism]);
         _lanes = [.. _filling.Select(_ => Channel.CreateUnbounded<(PartitionProgress, RecordRun)>(new() { SingleReader = true }))];
-        Array.ForEach(_lanes, lane => Task.Run(() => ServeAsync(lane.Reader)));
+        foreach (int lane in Enumerable.Range(0, _lanes.Length))
+        {
+            _ = Task.Run(() => ServeAsync(lane));
+        }
     }
 
     /// <summary>Completes when few enough records wait.</summary>
@@ -97,20 +101,37 @@ internal sealed class Lanes
     {
         for (int lane = 0; lane < _filling.Length; lane++)
         {
-            if (_filling[lane] is { } run)
+            if (_filling[lane] is { } run && !TryJoin(lane, progress, run))
             {
-                _filling[lane] = null;
                 Open(progress, run);
                 _lanes[lane].Writer.TryWrite((progress, run));
             }
+            _filling[lane] = null;
         }
     }
 
-    private async Task ServeAsync(ChannelReader<(PartitionProgress, RecordRun)> runs)
+    // Records that arrive one by one while their lane is busy still reach a batch handler together.
+    private bool TryJoin(int lane, PartitionProgress progress, RecordRun run)
+    {
+        using Lock.Scope alone = _joining.EnterScope();
+        if (_untaken.TryGetValue((lane, progress), out RecordRun? last) && last.Count < _pipeline.Handlers.BatchSize && last.Precedes(run))
+        {
+            Interlocked.Add(ref _waitingBytes, last.Absorb(run));
+            return true;
+        }
+        _untaken[(lane, progress)] = run;
+        return false;
+    }
+
+    private async Task ServeAsync(int number)
     {
         Lane lane = new(_pipeline, this);
-        await foreach ((PartitionProgress progress, RecordRun run) in runs.ReadAllAsync().OffContext())
+        await foreach ((PartitionProgress progress, RecordRun run) in _lanes[number].Reader.ReadAllAsync().OffContext())
         {
+            lock (_joining)
+            {
+                _untaken.Remove((number, progress));
+            }
             await lane.HandleAsync(progress, run).OffContext();
             Close(progress, run);
         }

@@ -24,14 +24,16 @@ internal sealed class Outage(TimeProvider clock)
 
     // A bit for each of the last events, the newest lowest: 1 for the first failure of a record, and 0 for a success.
     private volatile int _recent, _failuresInRow;
-    private volatile string? _cause;
+    private volatile string? _cause, _partialCause;
     private (Guid, int, long)? _newest;
     private long _beganAt, _failedAt, _newProbedAt, _oldProbedAt;
 
     public bool IsOn => _failuresInRow > 0 && ((_recent & LastTwo) == LastTwo || BitOperations.PopCount((uint)_recent) >= NearlyAll);
 
     /// <summary>The text for the health check, or null.</summary>
-    public string? Trouble => IsOn && clock.GetElapsedTime(Volatile.Read(ref _failedAt)) < Quiet ? $"Nearly all records fail. {_cause}" : null;
+    public string? Trouble => clock.GetElapsedTime(Volatile.Read(ref _failedAt)) >= Quiet ? null
+        : IsOn ? $"Nearly all records fail. {_cause}"
+        : _partialCause is { } cause ? $"Some records wait for a service. {cause}" : null;
 
     /// <summary>Whether an exception tells of a service that does not answer.</summary>
     public static bool IsRemote(Exception? error) => error switch
@@ -39,8 +41,28 @@ internal sealed class Outage(TimeProvider clock)
         null => false,
         HttpRequestException http => http.StatusCode is null or HttpStatusCode.RequestTimeout or HttpStatusCode.TooManyRequests or >= (HttpStatusCode)500,
         SocketException or IOException or TimeoutException or DbException { IsTransient: true } or StreamHouseException { IsRetriable: true } => true,
-        _ => IsRemote(error.InnerException),
+        _ => error is InboxUnavailableException || IsRemote(error.InnerException),
     };
+
+    /// <summary>Whether an exception says that a service is down. No record can be at fault then, even if others succeed without that service.</summary>
+    public static bool IsDown(Exception? error) => error switch
+    {
+        null => false,
+        SocketException or InboxUnavailableException => true,
+        HttpRequestException { StatusCode: HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout } => true,
+        _ => IsDown(error.InnerException),
+    };
+
+    /// <summary>Returns the pause of a record whose service is down. Null once its pauses can add up to <paramref name="waitMax"/>.</summary>
+    public TimeSpan? SpareAlone(Job job, string cause, TimeSpan waitMax)
+    {
+        bool isSpared = job.Failures * RetryMsMax < waitMax.TotalMilliseconds;
+        _partialCause = isSpared ? cause : null;
+        return isSpared ? TimeSpan.FromMilliseconds(Math.Min(Math.ScaleB(PauseMsMin, job.Failures), RetryMsMax)) : null;
+    }
+
+    /// <summary>Notes that a record has succeeded after a failure.</summary>
+    public void Recovered() => _partialCause = null;
 
     /// <summary>Returns how long failures may be spared. A few records with other exceptions are more likely poison.</summary>
     public TimeSpan AgeMaxOf(bool isRemote, TimeSpan most) =>

@@ -56,6 +56,10 @@ internal sealed class Pipeline
             failure = failure is { Step: Step.Preparing } ? await PassAsync(job, failure, ct, leaving).OffContext() : failure;
             if (failure is null)
             {
+                if (job.Failures > 0)
+                {
+                    _calls.Outage.Recovered();
+                }
                 return new(Outcome.Done);
             }
             stopped.ThrowIfCancellationRequested();
@@ -98,6 +102,9 @@ internal sealed class Pipeline
     }
 
     public async Task CloseAsync() => await Letters.DisposeAsync().AsTask().WaitAsync(CloseTimeMax).EndOffContext();
+
+    // The program's rules are about its own exceptions.
+    private static bool? Ask(Func<Exception, bool>? rule, Exception error) => error is InboxUnavailableException ? null : rule?.Invoke(error);
 
     // For a queue, the server applies the same rule. A time in seconds would lie in 1970.
     private Verdict? CheckSchedule(ConsumedRecord record)
@@ -144,18 +151,11 @@ internal sealed class Pipeline
     private Verdict Judge(Job job, Failure failure, bool isCancelled)
     {
         (Step step, Exception error, HandlerOptions options) = failure;
-        if (!isCancelled && (step == Step.Reading || options.IsRetriable?.Invoke(error) == false))
+        if (!isCancelled && (step == Step.Reading || Ask(options.IsRetriable, error) == false))
         {
             return new(Outcome.Dead, Failure: failure);
         }
-        TimeSpan? pause = null;
-        if (job.AttemptsMax != 0 && options.OutageMax > TimeSpan.Zero && options.IsOutage?.Invoke(error) is not false and var isOutage)
-        {
-            // A handler's own provider can be down while the other handlers of the worker succeed.
-            bool isRemote = isOutage == true || Outage.IsRemote(error);
-            pause = failure.Outage?.Failed(job, isOutage == true, CauseOf(error), failure.Outage.AgeMaxOf(isRemote, options.OutageMax));
-            pause = _calls.Outage.Failed(job, isOutage == true, CauseOf(error), _calls.Outage.AgeMaxOf(isRemote, options.OutageMax)) ?? pause;
-        }
+        TimeSpan? pause = job.AttemptsMax != 0 && options.OutageMax > TimeSpan.Zero ? Spare(job, failure) : null;
         bool isLast = pause is null && job.AttemptsMax != 0 && job.Counted >= (job.AttemptsMax ?? options.AttemptsMax);
         if (!isLast)
         {
@@ -164,6 +164,23 @@ internal sealed class Pipeline
         job.Failures = job.Attempt;
         job.Counted += isLast || pause is not null ? 0 : 1;
         return new(isLast ? Outcome.Dead : pause is null ? Outcome.Failed : Outcome.Waits, pause ?? default, failure);
+    }
+
+    // Returns the record's pause if its failure belongs to an outage.
+    private TimeSpan? Spare(Job job, Failure failure)
+    {
+        (Exception error, string cause, TimeSpan most) = (failure.Error, CauseOf(failure.Error), failure.Options.OutageMax);
+        bool? isOutage = Ask(failure.Options.IsOutage, error);
+        if (isOutage == false)
+        {
+            return null;
+        }
+
+        // A handler's own provider can be down while the other handlers of the worker succeed.
+        bool isRemote = isOutage == true || Outage.IsRemote(error);
+        TimeSpan? own = failure.Outage?.Failed(job, isOutage == true, cause, failure.Outage.AgeMaxOf(isRemote, most));
+        TimeSpan? common = _calls.Outage.Failed(job, isOutage == true, cause, _calls.Outage.AgeMaxOf(isRemote, most));
+        return common ?? own ?? (Outage.IsDown(error) ? _calls.Outage.SpareAlone(job, cause, most) : null);
     }
 
     private void ReportRetry(Job job, Exception error)

@@ -172,7 +172,10 @@ internal sealed class QueueWorker : BackgroundService, IHealthCheck
         Complete(pending, response.Results);
         Guid topicId = response.TopicId.IsEmpty ? Guid.Empty : new(response.TopicId.Span, bigEndian: true);
         IEnumerable<ReceivedRecord> records = response.Records.Select(entry => QueueConversions.Of(_topic, entry) with { TopicId = topicId });
-        foreach (ReceivedRecord[] part in (_slotRecords > 1 ? records.OrderBy(BatchOf) : records).Chunk(_slotRecords))
+
+        // In one slot, the records that cannot share a batch would wait for each other.
+        int size = _plan.Handlers.HasSingles ? Math.Max(1, (response.Records.Count + free - 1) / free) : _slotRecords;
+        foreach (ReceivedRecord[] part in (_slotRecords > 1 ? records.OrderBy(BatchOf) : records).Chunk(size))
         {
             _ = _deliveries.RunAsync(part, response, lockedAt, cancelled);
         }

@@ -54,6 +54,22 @@ internal sealed class RecordRun : IDisposable
         return added;
     }
 
+    /// <summary>False after the consumer has gone back in its partition.</summary>
+    public bool Precedes(RecordRun other) => _entries[Count - 1].Offset < other.Next;
+
+    /// <summary>Moves the records of a later run to this one, and disposes of that run.</summary>
+    /// <returns>The bytes that the records add.</returns>
+    public long Absorb(RecordRun later)
+    {
+        long added = 0;
+        foreach (ref readonly Entry entry in later._entries.AsSpan(0, later.Count))
+        {
+            added += Add(entry.Offset, entry.TimestampMs, later.KeyOf(entry), later.ValueOf(entry), entry.Headers);
+        }
+        later.Dispose();
+        return added;
+    }
+
     /// <summary>Returns a new run with only one record.</summary>
     public RecordRun CopyOf(int index)
     {

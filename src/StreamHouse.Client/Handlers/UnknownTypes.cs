@@ -8,7 +8,7 @@ namespace StreamHouse.Client.Handlers;
 /// </summary>
 /// <remarks>
 /// A record's wait counts from when this worker first met it. A worker that skips other types may get very many of them. So it stops waiting for a
-/// type once one of its records has waited in vain. So does a consumer, in which the waits of one key would add up.
+/// type once one of its records has waited in vain, for as long as they keep coming. So does a consumer, in which the waits of one key would add up.
 /// </remarks>
 internal sealed class UnknownTypes(HandlerSet handlers, TimeSpan wait, TimeProvider clock, ILogger log)
 {
@@ -24,7 +24,7 @@ internal sealed class UnknownTypes(HandlerSet handlers, TimeSpan wait, TimeProvi
 
     private readonly Lock _gate = new();
     private readonly Dictionary<(Guid Topic, int Partition, long Offset), long> _metAt = [];
-    private readonly Dictionary<string, bool> _isForeign = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long?> _foreignAt = new(StringComparer.Ordinal);
     private long _sweptAt = clock.GetTimestamp();
 
     /// <summary>Returns when a record shall be offered again. Null if it has waited long enough.</summary>
@@ -32,11 +32,16 @@ internal sealed class UnknownTypes(HandlerSet handlers, TimeSpan wait, TimeProvi
     {
         lock (_gate)
         {
-            if (wait == TimeSpan.Zero || _isForeign.GetValueOrDefault(type))
+            if (wait == TimeSpan.Zero)
             {
                 return null;
             }
-            if (_isForeign.Count < NamesMax && _isForeign.TryAdd(type, false))
+            if (_foreignAt.GetValueOrDefault(type) is { } lastAt && clock.GetElapsedTime(lastAt) < wait)
+            {
+                _foreignAt[type] = clock.GetTimestamp();
+                return null;
+            }
+            if (_foreignAt.Count < NamesMax && _foreignAt.TryAdd(type, null))
             {
                 Log.TypeWaits(log, handlers.Group, ForeignText.Printable(type), handlers.Topic, wait);
             }
@@ -49,9 +54,9 @@ internal sealed class UnknownTypes(HandlerSet handlers, TimeSpan wait, TimeProvi
                 return TimeSpan.FromMilliseconds(Math.Clamp(waited.TotalMilliseconds / 4, PauseMsMin, PauseMsMax));
             }
             _metAt.Remove(record);
-            if (_isForeign.ContainsKey(type))
+            if (_foreignAt.ContainsKey(type) && (handlers.Shared.SkipOtherTypes || !handlers.IsQueue))
             {
-                _isForeign[type] = handlers.Shared.SkipOtherTypes || !handlers.IsQueue;
+                _foreignAt[type] = clock.GetTimestamp();
             }
             return null;
         }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -74,6 +75,37 @@ public sealed class HandlerOutageTests : PipelineRig
         await AdvanceUntilAsync(isQueue, async () => await CountLettersAsync() == 13);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Record_whose_service_is_down_waits_although_others_succeed(bool isQueue)
+    {
+        await SendAsync(20, keys: 20);
+        IHost host = await StartAsync(isQueue, record => record.Value.Id == 0 ? ConnectAsync(record) : Task.CompletedTask);
+
+        await AdvanceUntilAsync(isQueue, () => Done.Count == 19 && _failed.Count > 6);
+        (await DegradedAsync(host)).ShouldBe("Some records wait for a service. HttpRequestException: refused");
+        _isDown = false;
+
+        await AdvanceUntilAsync(isQueue, () => Done.Count == 20);
+        (await CountLettersAsync()).ShouldBe(0);
+        await Eventually.TrueAsync(
+            async () => (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(Ct)).Status == HealthStatus.Healthy);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Record_whose_service_never_returns_dies_after_the_longest_outage(bool isQueue)
+    {
+        await SendAsync(1, keys: 1);
+        await StartAsync(isQueue, ConnectAsync, o => o.OutageMax = TimeSpan.FromMinutes(2));
+
+        await AdvanceUntilAsync(isQueue, async () => await CountLettersAsync() == 1);
+
+        _failed.Count.ShouldBeGreaterThan(5);
+    }
+
     [Fact]
     public async Task Failures_count_again_after_the_longest_outage()
     {
@@ -96,6 +128,12 @@ public sealed class HandlerOutageTests : PipelineRig
         DateTimeOffset began = Time.GetUtcNow();
         await AdvanceUntilAsync(isQueue: false, async () => await CountLettersAsync() == 2 || Time.GetUtcNow() - began > TimeSpan.FromMinutes(100));
         (await CountLettersAsync()).ShouldBe(2);
+    }
+
+    private Task ConnectAsync(ConsumedRecord<Order> record)
+    {
+        _failed.Enqueue(record);
+        return _isDown ? throw new HttpRequestException("refused", new SocketException((int)SocketError.ConnectionRefused)) : Task.CompletedTask;
     }
 
     private Task CallProviderAsync(ConsumedRecord<Order> record)

@@ -78,6 +78,19 @@ public sealed class PipelineTests : PipelineRig
     }
 
     [Fact]
+    public async Task Consumer_leaves_as_soon_as_its_host_begins_to_stop()
+    {
+        await SendAsync(1, keys: 1);
+        IHost host = await StartAsync(isQueue: false, _ => Task.CompletedTask, o => ((HandlerOptions)o).CommitInterval = TimeSpan.FromHours(1));
+        await Eventually.TrueAsync(() => !Done.IsEmpty);
+
+        host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+
+        await host.Services.GetServices<IHostedService>().OfType<BackgroundService>().Single().ExecuteTask!.WaitAsync(Ct);
+        (await CommittedAsync()).ShouldBe(1);
+    }
+
+    [Fact]
     public async Task Unknown_type_waits_in_a_consumer_for_the_next_version_or_dies()
     {
         await Producer.SendAsync("orders", "a", new Refund(0), partition: 0);
@@ -152,6 +165,87 @@ public sealed class PipelineTests : PipelineRig
         calls.SelectMany(call => call[3..].Split(' ').Select(id => call[0] + id))
             .ShouldBe(["a0", "a1", "a3", "a4", "b5", "b7", "b8", "b9", "b10", "b11"]);
         (await CountLettersAsync()).ShouldBe(1);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Record_of_an_unknown_tenant_dies_and_holds_up_no_other(bool isQueue)
+    {
+        await Producer.SendAsync("orders", "a", new Order(1), partition: 0);
+        await Producer.SendAsync("orders", "a", new Order(2), [RecordHeader.FromText("tenant", "acme")], partition: 0);
+
+        await StartAsync<Calling>(isQueue, services => AddTenants(services.AddScoped(scope =>
+            scope.GetRequiredService<Tenant>().Name is null ? throw new KeyNotFoundException() : new Calling(_ => Task.CompletedTask, Done.Enqueue))));
+
+        await AdvanceUntilAsync(isQueue, async () => await CountLettersAsync() == 1 && !Done.IsEmpty);
+        Done.Single().Value.Id.ShouldBe(2);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Records_of_a_tenant_whose_database_is_away_wait_and_hold_up_no_other(bool isQueue)
+    {
+        const int Waiting = 9;
+        bool isAway = true;
+        await SendAsync(Waiting + 20, keys: 100, partition: 0);
+        Inbox inbox = new(delivery => delivery.Offset < Waiting && Volatile.Read(ref isAway) ? throw new InboxUnavailableException(new IOException()) : true);
+
+        await StartAsync<Calling>(
+            isQueue, services => AddTenants(services.AddSingleton(new Calling(_ => Task.CompletedTask, Done.Enqueue))), o => o.Inbox = inbox);
+
+        await AdvanceUntilAsync(isQueue, () => Done.Count == 20 && _steps.Count(step => step == "before billing 0") > 6);
+        Volatile.Write(ref isAway, false);
+        await AdvanceUntilAsync(isQueue, () => Done.Count == Waiting + 20);
+        (await CountLettersAsync()).ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task Middleware_cannot_repeat_a_handler_in_the_scope_of_its_inbox()
+    {
+        await SendAsync(1, keys: 1);
+        Calling failingOnce = new(record => record.Attempt == 1 ? throw new TimeoutException() : Task.CompletedTask, Done.Enqueue);
+
+        await StartAsync<Calling>(
+            isQueue: false, services => services.AddSingleton(_steps).AddScoped<Tenant>().AddHandlerMiddleware<Repeating>().AddSingleton(failingOnce),
+            o => o.Inbox = new Inbox(_ => true));
+
+        await AdvanceUntilAsync(isQueue: false, () => !Done.IsEmpty);
+        _steps.ShouldBe(["inbox of ", "inbox of "]);
+    }
+
+    [Fact]
+    public async Task Jobs_run_side_by_side_although_their_group_has_a_batch_handler()
+    {
+        const int Slots = 8;
+        TaskCompletionSource all = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        int running = 0;
+        await SendAsync(Slots, keys: Slots, partition: 0);
+
+        await StartAsync<Calling>(isQueue: true, services => services.AddQueue<Refund, Refunds>("orders", "billing").AddSingleton(new Calling(
+            _ => Interlocked.Increment(ref running) == Slots ? Task.FromResult(all.TrySetResult()) : all.Task.WaitAsync(Ct), Done.Enqueue)));
+
+        await Eventually.TrueAsync(() => Done.Count == Slots);
+    }
+
+    [Fact]
+    public async Task Records_that_reach_a_busy_handler_one_by_one_share_its_next_batch()
+    {
+        TaskCompletionSource gate = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        IHost host = await StartAsync<Gated>(isQueue: false, services => services.AddSingleton(new Gated(gate.Task, _steps)), o => o.BatchSize = 3);
+
+        // A record of another lane shows that the consumer has passed the one before it.
+        for (int id = 0; id < 5; id++)
+        {
+            await Producer.SendAsync("orders", "busy", new Order(id), partition: 0);
+            await Producer.SendAsync("orders", "idle", new Order(id), partition: 0);
+            await Eventually.TrueAsync(() => _steps.Contains("busy: 0") && _steps.Contains($"idle: {id}"));
+        }
+        gate.SetResult();
+
+        await WaitAsync(host);
+        _steps.Where(step => step[0] == 'b').ShouldBe(["busy: 0", "busy: 1 2 3", "busy: 4"]);
     }
 
     [Fact]
@@ -232,6 +326,26 @@ public sealed class PipelineTests : PipelineRig
         }
     }
 
+    private sealed class Repeating : IHandlerMiddleware
+    {
+        public async Task InvokeAsync(HandlerContext context, Func<Task> next, CancellationToken ct)
+        {
+            try
+            {
+                await next();
+            }
+            catch (TimeoutException)
+            {
+                await next();
+            }
+        }
+    }
+
+    private sealed class Refunds : IBatchHandler<Refund>
+    {
+        public Task HandleAsync(IReadOnlyList<ConsumedRecord<Refund>> records, CancellationToken ct) => Task.CompletedTask;
+    }
+
     private sealed class Batches : IBatchHandler<Order>
     {
         private readonly (string? Tenant, ConcurrentQueue<string> Steps) _own;
@@ -253,6 +367,15 @@ public sealed class PipelineTests : PipelineRig
     private sealed class Slow(Task gate) : IBatchHandler<Order>
     {
         public Task HandleAsync(IReadOnlyList<ConsumedRecord<Order>> records, CancellationToken ct) => gate.WaitAsync(ct);
+    }
+
+    private sealed class Gated(Task gate, ConcurrentQueue<string> steps) : IBatchHandler<Order>
+    {
+        public Task HandleAsync(IReadOnlyList<ConsumedRecord<Order>> records, CancellationToken ct)
+        {
+            steps.Enqueue($"{records[0].Key}: {string.Join(' ', records.Select(record => record.Value.Id))}");
+            return records[0].Key == "busy" ? gate.WaitAsync(ct) : Task.CompletedTask;
+        }
     }
 
     private sealed class Inbox(Func<InboxDelivery, bool> isNew) : IRecordInbox

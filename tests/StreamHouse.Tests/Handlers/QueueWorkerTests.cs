@@ -126,6 +126,10 @@ public sealed class QueueWorkerTests : HandlerRig
         unknown.PauseOf("Refund", (default, 0, 1)).ShouldBeNull();
         (unknown.PauseOf("Refund", (default, 0, 2)) is null).ShouldBe(skips || !isQueue);
         unknown.PauseOf("Return", (default, 0, 3)).ShouldNotBeNull();
+
+        // One stray record must not take the wait from those of a later deploy.
+        _clock.Advance(UnknownTypes.DefaultWait);
+        unknown.PauseOf("Refund", (default, 0, 4)).ShouldNotBeNull();
     }
 
     [Fact]
