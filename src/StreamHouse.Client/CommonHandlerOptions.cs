@@ -10,8 +10,8 @@ public abstract class CommonHandlerOptions
     public Func<Exception, bool>? IsOutage { get; set; }
 
     /// <summary>
-    /// How long a record whose type has no handler here waits for another worker, up to a day. Default 5 minutes, but none in a consumer that
-    /// skips other types.
+    /// How long a record whose type has no handler here waits for another worker, up to a day. Default 5 minutes in a queue, and 30 s in a
+    /// consumer, but none if that skips other types.
     /// </summary>
     public TimeSpan? UnknownTypeWait { get; set; }
 

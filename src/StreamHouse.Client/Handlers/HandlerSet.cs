@@ -22,7 +22,8 @@ internal sealed class HandlerSet(string topic, string group)
     public bool HasSingles { get; private set; }
 
     /// <summary>A consumer that skips other types usually meets very many. After each start, their wait would hold up its keys.</summary>
-    public TimeSpan UnknownTypeWait => Shared.UnknownTypeWait ?? (Shared.SkipOtherTypes && !IsQueue ? TimeSpan.Zero : UnknownTypes.DefaultWait);
+    public TimeSpan UnknownTypeWait =>
+        Shared.UnknownTypeWait ?? (IsQueue ? UnknownTypes.DefaultWait : Shared.SkipOtherTypes ? TimeSpan.Zero : UnknownTypes.ConsumerWait);
 
     /// <summary>The options that belong to the member, and those for records that no handler takes.</summary>
     public HandlerOptions Shared { get; } = new();

@@ -12,8 +12,11 @@ namespace StreamHouse.Client.Handlers;
 /// </remarks>
 internal sealed class UnknownTypes(HandlerSet handlers, TimeSpan wait, TimeProvider clock, ILogger log)
 {
-    /// <summary>The wait if the program sets none.</summary>
+    /// <summary>The wait in a queue, if the program sets none.</summary>
     public static readonly TimeSpan DefaultWait = TimeSpan.FromMinutes(5);
+
+    /// <summary>A consumer waits less, because the record holds up its key and the commits of its partition.</summary>
+    public static readonly TimeSpan ConsumerWait = TimeSpan.FromSeconds(30);
 
     /// <summary>The most records whose waits it counts. Further ones wait until there is room.</summary>
     public const int RecordsMax = 10_000;

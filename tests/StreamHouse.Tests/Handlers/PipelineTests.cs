@@ -96,7 +96,7 @@ public sealed class PipelineTests : PipelineRig
         await Producer.SendAsync("orders", "a", new Refund(0), partition: 0);
         await Producer.SendAsync("orders", "a", new Order(1), partition: 0);
         await Producer.SendAsync("orders", "b", new Order(2), partition: 0);
-        IHost old = await StartAsync(isQueue: false, _ => Task.CompletedTask);
+        IHost old = await StartAsync(isQueue: false, _ => Task.CompletedTask, o => o.UnknownTypeWait = TimeSpan.FromMinutes(5));
         await Eventually.TrueAsync(() => !Done.IsEmpty);
 
         await old.StopAsync(Ct);
@@ -106,6 +106,13 @@ public sealed class PipelineTests : PipelineRig
         await AdvanceUntilAsync(isQueue: false, async () => await CommittedAsync() == 3);
         (await CountLettersAsync()).ShouldBe(1);
     }
+
+    [Theory]
+    [InlineData(true, true, 300)]
+    [InlineData(false, false, 30)]
+    [InlineData(false, true, 0)]
+    public void Unknown_type_waits_less_where_it_holds_up_the_commits(bool isQueue, bool skips, int seconds) =>
+        new HandlerSet("orders", "billing") { IsQueue = isQueue, Shared = { SkipOtherTypes = skips } }.UnknownTypeWait.TotalSeconds.ShouldBe(seconds);
 
     [Fact]
     public async Task Consumer_waits_for_a_near_schedule_and_gives_up_a_distant_or_unreadable_one()
@@ -227,6 +234,7 @@ public sealed class PipelineTests : PipelineRig
             _ => Interlocked.Increment(ref running) == Slots ? Task.FromResult(all.TrySetResult()) : all.Task.WaitAsync(Ct), Done.Enqueue)));
 
         await Eventually.TrueAsync(() => Done.Count == Slots);
+        running.ShouldBe(Slots);
     }
 
     [Fact]
