@@ -1,8 +1,6 @@
 using System.Diagnostics;
 using StreamHouse.Client;
 using StreamHouse.Client.Handlers;
-using StreamHouse.Rpc.V1;
-using GroupOffset = StreamHouse.Client.GroupOffset;
 
 namespace StreamHouse.Testing.Reading;
 
@@ -52,24 +50,25 @@ internal static class HandlerWait
             Report(busy, worker.Pipeline, topic, records);
             return records;
         }
+        if (queue.Counts.Waiting > 0)
+        {
+            queue = await CountAnewAsync(client, queue, ct).ConfigureAwait(false);
+        }
+
         // Without retries, the waiting records are scheduled ones.
-        long lag = queue.Counts.Lag - (hadRetries || worker.HasRetries ? 0 : queue.Counts.Waiting);
-        Report(busy, worker.Pipeline, topic, lag == 0 && queue.Counts.Waiting > 0 ? await CountDueAsync(client, topic, group, ct).ConfigureAwait(false) : lag);
+        Report(busy, worker.Pipeline, topic, queue.Counts.Lag - (hadRetries || worker.HasRetries ? 0 : queue.Counts.Waiting));
         return queue.Partitions.Sum(partition => partition.EndOffset);
     }
 
-    // Right after the clock has moved, due records still count as waiting. A receive makes them ready, and its record goes back uncounted.
-    private static async Task<long> CountDueAsync(StreamHouseClient client, string topic, string group, CancellationToken ct)
+    // The counts are those of the last stored state. There a record still waits if the clock has just moved, or a worker is just taking it.
+    // A redrive of an offset that no record has changes nothing, but returns only when the present state is stored.
+    private static async Task<QueueInfo> CountAnewAsync(StreamHouseClient client, QueueInfo queue, CancellationToken ct)
     {
-        ReceiveRequest take = new() { Topic = topic, Group = group, MaxRecords = 1 };
-        ReceiveResponse due = await client.Queues.ExchangeAsync(take, TimeSpan.Zero, lockDuration: null, ct).ConfigureAwait(false);
-        foreach (string receipt in due.Records.Select(record => record.Receipt))
+        foreach (int partition in queue.Partitions.Where(part => part.Counts.Waiting > 0).Select(part => part.Partition))
         {
-            ReceiptSettlement back = new() { Receipt = receipt, Action = ReceiptAction.Release, Uncounted = true, TimeMs = 0 };
-            SettleRequest settle = new() { Topic = topic, Group = group, Settlements = { back } };
-            await client.Queues.SettleOnceAsync(settle, ct).ConfigureAwait(false);
+            await client.Queues.RedriveAsync(queue.Topic, queue.Group, partition, firstOffset: long.MaxValue - 1, ct: ct).ConfigureAwait(false);
         }
-        return due.Records.Count;
+        return await client.Queues.DescribeAsync(queue.Topic, queue.Group, ct).ConfigureAwait(false);
     }
 
     private static async Task<long> CheckAsync(HandlerService worker, List<string> busy, CancellationToken ct)
