@@ -44,7 +44,14 @@ internal static class JsonContracts
         foreach (JsonPropertyInfo member in type.Properties)
         {
             bool isReadable = !member.PropertyType.IsAbstract || member.PropertyType.IsAssignableTo(typeof(IEnumerable));
-            if (isReadable && member is { Get: not null, Set: null, AssociatedParameter: null, IsExtensionData: false })
+            if (!isReadable || member is not { Get: not null, Set: null, AssociatedParameter: null, IsExtensionData: false })
+            {
+                continue;
+            }
+
+            // A setter would make the options write the member after all.
+            bool isLeftOut = member.AttributeProvider is FieldInfo ? type.Options.IgnoreReadOnlyFields : type.Options.IgnoreReadOnlyProperties;
+            if (!isLeftOut)
             {
                 member.Set = HiddenSetterOf(member.AttributeProvider);
             }

@@ -66,6 +66,7 @@ public sealed partial class StrictJsonTests
             (read.Id, read.Total, string.Join(' ', read.Lines), read.Count).ShouldBe((sent.Id, 9.5m, "tea milk", 2));
             Should.Throw<JsonException>(() => Read<Basket>(serializer, "{}")).Message.ShouldContain("'total'");
         }
+        Write(new(new JsonSerializerOptions { IgnoreReadOnlyProperties = true }), sent).ShouldBe("""{"Lines":["tea","milk"]}""");
     }
 
     [Fact]
