@@ -45,6 +45,7 @@ class History:
                 written += [(acknowledged, stream.record_bytes / MIB) for acknowledged in times[1::2]]
         self.figures["writes"]["producers"] = [(time, sum(sizes) / STEP_SECONDS) for time, sizes in self.steps(written)]
         self.figures["latency"]["producers"] = [(time, 1000 * percentile(waits, 0.99)) for time, waits in self.steps(self.waits)]
+        self.figures["p99"]["producers"] = [(time, 1000 * percentile(waits, 0.99)) for time, waits in self.steps(self.waits, 1)]
         used = [(end, seconds) for _, end, seconds in self.increases("processor")]
         self.figures["cores"]["servers"] = [(time, sum(seconds) / STEP_SECONDS) for time, seconds in self.steps(used)]
 

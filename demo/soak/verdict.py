@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from statistics import mean, median
 
-from history import STEP_SECONDS, History, Series, percentile
+from history import STEP_SECONDS, History, Series
 
 Check = tuple[bool, str]
 
@@ -66,7 +66,7 @@ def reclaiming(history: History) -> Iterator[Check]:
     # A move takes less than a second. One stall of the machine must not decide, so each second has a p99, and their medians count.
     disturbed = {second for kill in history.kills for second in range(int(kill), int(kill) + KILL_SECONDS)}
     moving = {second for start, end, _ in moves for second in range(int(start), int(end) + 1)}
-    calm = {second: 1000 * percentile(waits, 0.99) for second, waits in history.steps(history.waits, 1) if second not in disturbed}
+    calm = {second: p99 for second, p99 in history.figures["p99"]["producers"] if second not in disturbed}
     if not moving & calm.keys():
         yield False, "nothing was reclaimed while all servers ran"
         return

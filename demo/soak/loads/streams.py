@@ -12,6 +12,9 @@ from servers import PATIENCE, Servers, require
 NOISE = random.Random(0).randbytes(1 << 20)
 BURST_SECONDS = 0.1
 
+# The servers reclaim once a minute. With the same period, this load would count as the cost of each move.
+REREAD_SECONDS = 47
+
 
 @dataclass(frozen=True)
 class Stream:
@@ -87,7 +90,7 @@ def flow(stream: Stream, servers: Servers, period: Period) -> str:
 def reread(servers: Servers, period: Period) -> str:
     """Reads the older records too, which have been merged or moved. Only records beyond the retention may be missing."""
     count = 0
-    for _ in period.rounds(60):
+    for _ in period.rounds(REREAD_SECONDS):
         for stream in STREAMS[1:]:
             expected = [0] * stream.partitions
             for message in read_all(servers, stream.topic, stream.partitions):
