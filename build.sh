@@ -47,7 +47,7 @@ compile() {
 
 # link PROJECT PROGRAM: runs the program from a copy, because the next build of the project would change it while it runs.
 link() {
-  cp -r "src/$1/bin/Release/net10.0" "artifacts/quick/$2"
+  cp -r "src/$1/bin/Release/net11.0" "artifacts/quick/$2"
   ln -s "quick/$2/$2" "artifacts/$2"
 }
 

@@ -33,7 +33,7 @@ while [ $# -gt 0 ]; do
   shift
 done
 $tools || $libraries || [ ${#systems[@]} -gt 0 ] || tools=true libraries=true systems=("${all_systems[@]}")
-command -v dotnet >/dev/null || refuse "dotnet is missing. Install the .NET 10 SDK."
+command -v dotnet >/dev/null || refuse "dotnet is missing. Install the .NET 11 SDK."
 [[ ${systems[*]:-} != *win-* ]] || command -v zip >/dev/null || refuse "zip is missing. The archives for Windows need it."
 
 mkdir -p "$output"

@@ -24,7 +24,7 @@ case ${1:-} in
   */*) set -- "$(basename -- "$1")" "${@:2}" ;;
 esac
 [ $# = 0 ] || [ -f "tests/$1/$1.csproj" ] || refuse "'$1' is no tier and no suite."
-command -v dotnet >/dev/null || { echo "test.sh: dotnet is missing. Install the .NET 10 SDK." >&2; exit 1; }
+command -v dotnet >/dev/null || { echo "test.sh: dotnet is missing. Install the .NET 11 SDK." >&2; exit 1; }
 
 mkdir -p artifacts
 exec 8>artifacts/.test-lock
@@ -34,7 +34,7 @@ flock --nonblock 8 || { echo "test.sh: another run is using this checkout. Wait 
 results=$PWD/artifacts/test-results
 if [ "$tier" = full-only ]; then rm -rf "$results/full-only"; else rm -rf "$results"; fi
 mkdir -p "$results"
-report=eng/test-report/bin/Release/net10.0/test-report
+report=eng/test-report/bin/Release/net11.0/test-report
 steps=() suite_jobs=() tools=''
 
 # All temporary files of the run go with it. PostgreSQL enters the folder as another user.
@@ -108,8 +108,8 @@ build() {
   echo "Building. The first build takes several minutes on two cores."
   rm -f $stamp
   step build eng/dotnet.sh build "$1" --configuration Release --verbosity quiet -clp:NoSummary "-p:RunAnalyzers=$2" || return
-  eng/stamp.sh mark $stamp "$state $2" $report tests/*/bin/Release/net10.0/StreamHouse.*{Tests,Simulation} \
-    {src,tests}/*/bin/Release/net10.0/[Ss]tream*.dll
+  eng/stamp.sh mark $stamp "$state $2" $report tests/*/bin/Release/net11.0/StreamHouse.*{Tests,Simulation} \
+    {src,tests}/*/bin/Release/net11.0/[Ss]tream*.dll
 }
 
 # The quick tests find only these programs. So a test that needs another one fails on every machine.
@@ -126,7 +126,7 @@ filter_of() {
   case $1:${2#StreamHouse.} in
     quick:IntegrationTests) echo "-trait tier=quick -trait- tier=long" ;;
     quick:*) echo "-trait- tier=full -trait- tier=long" ;;
-    full-only:IntegrationTests | full-only:Races | full-only:Aspire.Tests) echo "-trait- tier=quick -trait- tier=long" ;;
+    full-only:IntegrationTests | full-only:Races | full-only:Aspire.Tests | full-only:MySql.Tests) echo "-trait- tier=quick -trait- tier=long" ;;
     full-only:*) echo "-trait tier=full -trait- tier=long" ;;
     full:*) echo "-trait- tier=long" ;;
   esac
@@ -135,7 +135,7 @@ filter_of() {
 # suite TIER SUITE [OPTION...]: runs a suite, and prints its counts.
 suite() {
   local began=$SECONDS status=0 seconds=3600 step=$results/$1/$2 calls=0x400 options
-  local program=("tests/$2/bin/Release/net10.0/$2") settings=()
+  local program=("tests/$2/bin/Release/net11.0/$2") settings=()
   read -ra options <<<"$(filter_of "$1" "$2")"
   case $1:${2#StreamHouse.} in
     quick:Simulation) calls=0x40 ;;
@@ -203,7 +203,7 @@ prepare_programs() {
 small=()
 for project in tests/StreamHouse.*.Tests/*.csproj; do
   name=$(basename "$project" .csproj)
-  [[ $name = StreamHouse.Aspire.Tests || $name = StreamHouse.Raft.Tests ]] || small+=("$name")
+  [[ $name =~ ^StreamHouse\.(Aspire|MySql|Raft)\.Tests$ ]] || small+=("$name")
 done
 
 if [ "$tier" = quick ]; then
@@ -243,7 +243,7 @@ if [ $# -gt 0 ]; then
   suite_jobs+=($!)
 elif [ "$tier" != quick ]; then
   [ "$tier" = long ] || tier=full-only
-  start_suites "$tier" "${small[@]}" StreamHouse.Simulation
+  start_suites "$tier" "${small[@]}" StreamHouse.MySql.Tests StreamHouse.Simulation
   # Aspire's orchestrator picks a port seconds before it listens, and ends silently if another suite took it. The simulation opens no ports.
   start_suites "$tier" StreamHouse.Tests StreamHouse.Raft.Tests StreamHouse.Races StreamHouse.IntegrationTests StreamHouse.Aspire.Tests
 fi

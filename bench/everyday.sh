@@ -16,7 +16,7 @@ prepare_everyday() {
 }
 
 everyday_handlers() { # kind, address, orders
-  note "handlers_$1" "$(timeout 300 $everyday_client/bin/Release/net10.0/StreamHouse.ConfluentBenchmark handlers "$@")"
+  note "handlers_$1" "$(timeout 300 $everyday_client/bin/Release/net11.0/StreamHouse.ConfluentBenchmark handlers "$@")"
 }
 
 everyday_import() { # size

@@ -5,9 +5,9 @@ outbox_records=200000
 outbox_orders=20000
 
 outbox_shop() { # command, database, argument
-  local port=${outbox_url##*:} program=eng/shop-service/bin/Release/net10.0/shop-service server=$STREAMHOUSE_ADDR
+  local port=${outbox_url##*:} program=eng/shop-service/bin/Release/net11.0/shop-service server=$STREAMHOUSE_ADDR
   case $1 in
-    plain | wolverine | single | batches) program=bench/StreamHouse.WolverineBenchmark/bin/Release/net10.0/StreamHouse.WolverineBenchmark ;;
+    plain | wolverine | single | batches) program=bench/StreamHouse.WolverineBenchmark/bin/Release/net11.0/StreamHouse.WolverineBenchmark ;;
   esac
   [ "$1" != wolverine ] || server=$kafka_address
   timeout 300 $program "$1" "$server" \

@@ -2,12 +2,12 @@
 #   docker build -f deploy/Dockerfile --target streamhouse -t streamhouse:0.7.0 .
 #   docker build -f deploy/Dockerfile --target streamhouse-agent -t streamhouse-agent:0.7.0 .
 
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 WORKDIR /source
 COPY . .
 RUN ./build.sh
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS runtime
+FROM mcr.microsoft.com/dotnet/aspnet:11.0 AS runtime
 # The health check needs curl. The programs use the system's zstd.
 RUN apt-get update \
     && apt-get install -y --no-install-recommends curl libzstd1 \

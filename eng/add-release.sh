@@ -36,7 +36,7 @@ eng/s3-server.sh start "$work/s3" "$port" >/dev/null
 
 # Record into a copy, so that a failure leaves no half baseline. The copy keeps the files that the tool does not write.
 [ ! -d "$baseline" ] || cp -r "$baseline" "$work/baseline"
-eng/release-guard/bin/Release/net10.0/release-guard "$work/source" "$programs" "$work/baseline" "$database" "http://127.0.0.1:$port"
+eng/release-guard/bin/Release/net11.0/release-guard "$work/source" "$programs" "$work/baseline" "$database" "http://127.0.0.1:$port"
 mkdir -p "$baseline"
 cp -r "$work/baseline/." "$baseline"
 

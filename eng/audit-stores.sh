@@ -13,7 +13,7 @@ cd "$(dirname "$0")/.."
 for store in "$@"; do
   case $store in minio | seaweedfs | pgbouncer) ;; *) sed -n '2,7p' "$0" >&2; exit 2 ;; esac
 done
-tests=tests/StreamHouse.IntegrationTests/bin/Release/net10.0/StreamHouse.IntegrationTests
+tests=tests/StreamHouse.IntegrationTests/bin/Release/net11.0/StreamHouse.IntegrationTests
 [ -x "$tests" ] || { echo "The tests are not built. Run: dotnet build tests/StreamHouse.IntegrationTests -c Release" >&2; exit 3; }
 
 server=

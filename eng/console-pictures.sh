@@ -10,7 +10,7 @@ command -v pngquant >/dev/null || { echo "console-pictures.sh: pngquant is missi
 
 if [ "${1:-}" != --no-tests ]; then
   ./test.sh --long StreamHouse.IntegrationTests -namespace 'StreamHouse.IntegrationTests.Browser*'
-  node eng/console-cluster.cjs artifacts tests/StreamHouse.IntegrationTests/bin/Release/net10.0/.playwright/package
+  node eng/console-cluster.cjs artifacts tests/StreamHouse.IntegrationTests/bin/Release/net11.0/.playwright/package
 fi
 for picture in docs/use/pictures/*.png; do
   name=${picture##*/}

@@ -2,7 +2,7 @@
 # Runs dotnet with the settings that make a build fastest on few cores.
 #   eng/dotnet.sh ARGUMENT...
 set -euo pipefail
-command -v dotnet >/dev/null || { echo "dotnet is missing. Install the .NET 10 SDK." >&2; exit 1; }
+command -v dotnet >/dev/null || { echo "dotnet is missing. Install the .NET 11 SDK." >&2; exit 1; }
 
 # The compiler's server collector spins on few cores, and so do idle pool threads.
 export DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=0x10000000 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0

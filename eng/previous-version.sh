@@ -13,8 +13,10 @@ if [ ! -d "$folder" ]; then
   source=$(mktemp -d "$folder.XXXXXX")
   trap 'rm -rf "$source"' EXIT
   git archive "$commit" | tar -x -C "$source"
+  # That release has asked for an older SDK and runtime than this checkout needs.
+  rm "$source/global.json"
   dotnet build "$source/src/StreamHouse.Server" --configuration Release --output "$source/built" --nologo --verbosity quiet -m:1 \
-    -p:RunAnalyzers=false "-p:SourceRevisionId=$commit" >&2
+    -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false -p:RollForward=Major "-p:SourceRevisionId=$commit" >&2
   # Another run may have been faster.
   mv -T "$source/built" "$folder" || [ -d "$folder" ]
 fi

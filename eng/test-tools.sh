@@ -51,9 +51,9 @@ declare -A needed=(
   [/usr/lib/python3/dist-packages/zstandard/__init__.py]=python3-zstandard
 )
 
-# Any installation of Node will do.
-command -v node >/dev/null || needed[/usr/bin/node]=nodejs
-command -v npm >/dev/null || needed[/usr/bin/npm]=npm
+# Debian's Node.js is too old.
+node -e 'process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)' 2>/dev/null ||
+  { echo "The tests need Node.js 26 or later, with npm. Install it from nodejs.org or conda-forge, then run again." >&2; exit 1; }
 
 missing=()
 for proof in "${!needed[@]}"; do

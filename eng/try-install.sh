@@ -118,7 +118,7 @@ first_program() (
   eval "$(block 'First steps' 1 dotnet-client.md)" >"$work/program.log" 2>&1
   block 'First steps' 2 dotnet-client.md | sed "s|http://127.0.0.1:50051|$grpc|" >Program.cs
   dotnet build --no-restore --verbosity quiet >>"$work/program.log" || fail "The client's program does not compile: $(cat "$work/program.log")"
-  exec 3< <(exec timeout 120 bin/Debug/net10.0/hello-streams)
+  exec 3< <(exec timeout 120 bin/Debug/net11.0/hello-streams)
   read -r line <&3 || true
   kill $! || true
   [[ $line = *'@0 '?* ]] || fail "The client's program printed '$line'."
@@ -134,7 +134,7 @@ first_app_host() {
   mkdir AppHost
   cat >AppHost/AppHost.csproj <<END
 <Project Sdk="$(grep -o 'Aspire.AppHost.Sdk/[0-9.]*' "$root/samples/Aspire/AppHost/AppHost.csproj")">
-  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>
+  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net11.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>
   <ItemGroup><PackageReference Include="StreamHouse.Aspire.Hosting" Version="$version" /></ItemGroup>
 </Project>
 END

@@ -25,7 +25,7 @@ internal static class Program
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddFilter("Microsoft", LogLevel.Critical).AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
         IServiceCollection services = builder.Services.AddStreamHouse(client => client.Addresses = [.. args[1].Split(',')]);
-        services.AddDbContextPool<ShopDb>(db => ShopDb.Connect(db, args[2]));
+        services.AddDbContextPool<ShopDb>(db => Provider.Connect(db, args[2]));
         Func<IHost, Task> work;
         switch (args)
         {

@@ -25,12 +25,6 @@ public sealed class ShopDb(DbContextOptions<ShopDb> options) : DbContext(options
 
     public DbSet<Invoice> Invoices => Set<Invoice>();
 
-    /// <summary>Connects with retries. A connection string that begins with <c>Server=</c> is of MariaDB, and any other is of PostgreSQL.</summary>
-    public static DbContextOptionsBuilder Connect(DbContextOptionsBuilder options, string database) =>
-        database.StartsWith("Server=", StringComparison.Ordinal)
-            ? options.UseMySql(database, new MariaDbServerVersion("10.11"), mysql => mysql.EnableRetryOnFailure(3, TimeSpan.FromSeconds(1), null))
-            : options.UseNpgsql(database, npgsql => npgsql.EnableRetryOnFailure(3, TimeSpan.FromSeconds(1), null));
-
     public Order Place(string customer, int number)
     {
         Order order = new(customer, number, Guid.NewGuid());

@@ -31,7 +31,7 @@ internal sealed class ChangeCommands(GlobalOptions globals, Terminal terminal)
             SchemaRegistration done = await client.Schemas.RegisterAsync(parse.GetValue(subject)!, schema, parse.GetValue(normalize), ct);
             foreach (SchemaFaultInfo warning in done.Warnings)
             {
-                await terminal.Error.WriteLineAsync($"streamctl: warning: {warning.Description}");
+                await terminal.Error.WriteLineAsync($"streamctl: warning: {warning.Description}", ct);
             }
             (SchemaVersionInfo version, bool isNew) = done;
             JsonObject json = SchemaOutput.ToJson(version);
@@ -123,7 +123,7 @@ internal sealed class ChangeCommands(GlobalOptions globals, Terminal terminal)
         }
         catch (StreamHouseException e) when (e.Code == StreamHouseErrorCode.SchemaNotFound)
         {
-            await terminal.Error.WriteLineAsync("streamctl: warning: this subject has no version yet. Check its name.");
+            await terminal.Error.WriteLineAsync("streamctl: warning: this subject has no version yet. Check its name.", ct);
         }
         catch (StreamHouseException e) when (e.Code == StreamHouseErrorCode.SubjectNotAuthorized)
         {

@@ -12,7 +12,7 @@ internal sealed class OutputTemplate
 {
     public const string Prefix = "template=";
 
-    private readonly TemplateOptions _options = new() { StrictFilters = true };
+    private readonly TemplateOptions _options = new TemplateOptionsBuilder().WithStrictFilters(true).Build();
     private readonly IFluidTemplate _template;
 
     /// <exception cref="CommandException">The text is not a template.</exception>
@@ -72,12 +72,12 @@ internal sealed class OutputTemplate
         TemplateContext context = new(_options)
         {
             // Fluid's strict mode would also refuse a field that is null.
-            Undefined = name => HasField(item, name.Split('.')[^1])
+            Undefined = (name, _) => HasField(item, name.Split('.')[^1])
                 ? ValueTask.FromResult<FluidValue>(NilValue.Instance) : throw new InvalidOperationException($"There is no field '{name}'."),
         };
         foreach ((string name, object? value) in fields)
         {
-            context.SetValue(name, value);
+            context.SetValue(name, FluidValue.Create(value, _options));
         }
         try
         {

@@ -47,7 +47,8 @@ internal sealed class HealthService(ReadinessProbe probe, IHostApplicationLifeti
         {
             await RefreshAsync(request);
             Task watching = base.Watch(request, responseStream, context).WaitAsync(lifetime.ApplicationStopping);
-            while (await Task.WhenAny(watching, Task.Delay(WatchInterval, clock)) != watching)
+            using PeriodicTimer timer = new(WatchInterval, clock);
+            while (await Task.WhenAny(watching, timer.WaitForNextTickAsync().AsTask()) != watching)
             {
                 await RefreshAsync(request);
             }

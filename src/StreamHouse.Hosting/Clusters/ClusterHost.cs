@@ -104,7 +104,7 @@ internal sealed partial class ClusterHost(Surroundings host, ClusterSecret secre
             "Start this node and all other survivors together, without --recover. Then start new nodes with empty folders in place of the lost ones.",
             "Quorum partitions that have lost their majority stay offline until you run 'streamctl partition recover --all-offline'.",
         ];
-        await host.Output.WriteLineAsync(string.Join(Environment.NewLine, lines.OfType<string>()));
+        await host.Output.WriteLineAsync(string.Join(Environment.NewLine, lines.OfType<string>()), ct);
     }
 
     private static async Task<T> ExplainAsync<T>(Func<Task<T>> step)

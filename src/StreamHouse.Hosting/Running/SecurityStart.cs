@@ -164,9 +164,12 @@ internal sealed class SecurityStart(AccessControl access, ServerSettings setting
         {
             throw new StartupException(ExitCode.DataFolderUnusable, $"The user {AdminName} cannot be stored: {e.Message} Use --reset-admin.", e);
         }
-        await output.WriteLineAsync(given.Length > 0
+        string news = given.Length > 0
             ? $"The user {AdminName} has the password of Security:AdminPassword."
-            : $"The user {AdminName} has this password. It is not shown again: {password}");
+            : $"The user {AdminName} has this password. It is not shown again: {password}";
+
+        // The password is stored, so a stop must not keep it from being shown.
+        await output.WriteLineAsync(news, CancellationToken.None);
         await access.Audit.RecordAsync(new AuditEvent(action, "", Origin: null, AdminName) { Details = "super user" });
     }
 

@@ -81,7 +81,7 @@ internal sealed record ProtoConstant(string Text, bool IsNegative, byte[]? Bytes
         {
             if (isText && Rune.DecodeFromUtf8(bytes, out Rune rune, out size) == OperationStatus.Done && !rune.IsAscii && Rune.IsLetter(rune))
             {
-                text.Append(rune.ToString());
+                text.Append(rune);
                 continue;
             }
             size = 1;

@@ -71,7 +71,8 @@ internal sealed class BlockWriter : IAsyncDisposable
     {
         await _timer.DisposeAsync();
         _queue.CompleteAdding();
-        if (await Task.WhenAny(_running, Task.Delay(StopMax, _clock)) == _running)
+        await _running.WaitAsync(StopMax, _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_running.IsCompleted)
         {
             _queue.Dispose();
         }

@@ -15,7 +15,7 @@ internal sealed record CliRun(int ExitCode, byte[] OutputBytes, string Error)
 
     public string[] Lines => Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
-    public JsonElement Json => JsonDocument.Parse(OutputBytes).RootElement;
+    public JsonElement Json => JsonElement.Parse(OutputBytes);
 
     /// <summary>Runs streamctl against an address, or without one if it is null.</summary>
     public static Task<CliRun> RunAsync(Uri? address, params string[] args) => RunAsync(address, [], args, TestContext.Current.CancellationToken);

@@ -128,7 +128,7 @@ public sealed class StreamctlFilesTests : FolderTest
     }
 
     private async Task<JsonElement[]> DumpAsync() =>
-        [.. (await CliRun.RunAsync(null, "wal", "dump", Folder, "-o", "json")).Lines.Select(line => JsonDocument.Parse(line).RootElement)];
+        [.. (await CliRun.RunAsync(null, "wal", "dump", Folder, "-o", "json")).Lines.Select(line => JsonElement.Parse(line))];
 
     /// <summary>Flips a bit in a frame, or clears everything after a position.</summary>
     private async Task WriteAsync(JsonElement frame, int at, bool flip)

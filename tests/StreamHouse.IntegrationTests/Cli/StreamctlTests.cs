@@ -145,7 +145,7 @@ public sealed class StreamctlTests : IAsyncLifetime
         raw.Lines.ShouldBe(["a:1", "a:NULL", "b:"]);
         await RunAsync(["produce", "to", .. raw.Lines, "--key-separator", ":", "--null", "NULL"]);
 
-        string[] copied = [.. (await RunAsync("consume", "to", "-o", "json")).Lines.Select(l => JsonDocument.Parse(l).RootElement.GetProperty("value").GetRawText())];
+        string[] copied = [.. (await RunAsync("consume", "to", "-o", "json")).Lines.Select(l => JsonElement.Parse(l).GetProperty("value").GetRawText())];
         copied.ShouldBe(["\"1\"", "null", "\"\""]);
     }
 
@@ -211,7 +211,7 @@ public sealed class StreamctlTests : IAsyncLifetime
 
         produced.Json.GetProperty("records").GetInt32().ShouldBe(6);
         produced.Json.GetProperty("partitions")[0].GetProperty("lastOffset").GetInt32().ShouldBe(5);
-        JsonElement[] records = [.. consumed.Lines.Select(l => JsonDocument.Parse(l).RootElement)];
+        JsonElement[] records = [.. consumed.Lines.Select(l => JsonElement.Parse(l))];
         records.Select(r => r.GetProperty("offset").GetInt32()).ShouldBe([0, 1, 2, 3, 4, 5]);
         records.Select(r => r.GetProperty("key").GetString()).ShouldBe(["a", "b", "", null, "x", "last"]);
         records.Where((_, i) => i != 4).Select(r => r.GetProperty("value").GetString()).ShouldBe(["1", "", "nothing", null, "no end"]);

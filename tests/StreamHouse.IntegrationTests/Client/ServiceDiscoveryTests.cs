@@ -137,7 +137,8 @@ public sealed class ServiceDiscoveryTests
         await using StreamHouseClient client =
             new(new StreamHouseClientOptions { Addresses = [.. servers.Split(',')], CallTimeout = Eventually.Limit });
         await using ServiceRegistration survivor = await client.Services.RegisterAsync(First, Session, Ct);
-        await using ShopProcess early = new("announce", servers, "b:80"), late = new("announce", servers, "c:80");
+        await using ShopProcess early = new(ShopProcess.OnPostgres, ["announce", servers, "b:80"]);
+        await using ShopProcess late = new(ShopProcess.OnPostgres, ["announce", servers, "c:80"]);
         IAsyncEnumerator<IReadOnlyList<ServiceInstance>> watch = client.Services.WatchAsync("shop", Ct).GetAsyncEnumerator(Ct);
         await WatchUntilAsync("a:80", "b:80", "c:80");
 

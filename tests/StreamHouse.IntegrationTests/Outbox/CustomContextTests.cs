@@ -12,7 +12,7 @@ namespace StreamHouse.IntegrationTests.Outbox;
 
 /// <summary>Contexts with overrides and interceptors. All retry after a timeout, and track no queries.</summary>
 [Quick]
-public sealed class CustomContextTests() : OutboxRig(DatabaseKind.Sqlite)
+public sealed class CustomContextTests() : OutboxRig(new SqliteDatabase())
 {
     private static readonly Order First = new("ann", 1, Guid.NewGuid()), Second = new("ann", 2, Guid.NewGuid());
 

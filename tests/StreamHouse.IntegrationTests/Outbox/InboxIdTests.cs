@@ -14,7 +14,7 @@ namespace StreamHouse.IntegrationTests.Outbox;
 
 /// <summary>The inbox must not take a new record for one that it has handled.</summary>
 [Quick]
-public sealed class InboxIdTests() : OutboxRig(DatabaseKind.Sqlite)
+public sealed class InboxIdTests() : OutboxRig(new SqliteDatabase())
 {
     [Theory]
     [InlineData(false)]

@@ -1,6 +1,7 @@
-using Microsoft.EntityFrameworkCore;
+using System.Data.Common;
+using MySqlConnector;
+using Npgsql;
 using StreamHouse.Client;
-using StreamHouse.Client.EntityFrameworkCore.Tables;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.ShopService;
 using StreamHouse.Tests.Client;
@@ -19,29 +20,31 @@ public sealed class OutboxKillTests : IAsyncDisposable
     private MariaDbServer? _mariaDb;
     private ServerProcess? _server;
 
-    public static TheoryData<DatabaseKind> Kinds => Tier.IsLong ? [DatabaseKind.Postgres, DatabaseKind.MariaDb] : [DatabaseKind.Postgres];
+    public static TheoryData<string> Services => Tier.IsLong ? [ShopProcess.OnPostgres, ShopProcess.OnMariaDb] : [ShopProcess.OnPostgres];
 
     private string Database { get; set; } = "";
 
     private string Address => $"http://127.0.0.1:{_grpcPort}";
 
     [Theory]
-    [MemberData(nameof(Kinds))]
-    public async Task Each_committed_order_has_one_event_in_order_and_one_invoice(DatabaseKind kind)
+    [MemberData(nameof(Services))]
+    public async Task Each_committed_order_has_one_event_in_order_and_one_invoice(string service)
     {
         int kills = AuditSeed.GivenRounds ?? (Tier.IsLong ? 100 : 3);
         int seed = AuditSeed.Next();
         TestContext.Current.TestOutputHelper!.WriteLine($"Seed {seed}");
         Random random = new(seed);
-        _mariaDb = kind == DatabaseKind.MariaDb ? new() : null;
+        _mariaDb = service == ShopProcess.OnMariaDb ? new() : null;
         Database = _mariaDb is null ? $"Host=127.0.0.1;Port={_postgresPort};Username=streamhouse;Database=postgres" : await _mariaDb.AddDatabaseAsync();
         await (_mariaDb?.StopAsync() ?? Task.CompletedTask);
         await Task.WhenAll(RestartDatabaseAsync(), RestartServerAsync());
         await using StreamHouseClient client = new(PatientClient.Options(Address));
         await client.Admin.CreateTopicAsync(new("orders") { Partitions = 3 }, Ct);
         await client.Admin.CreateTopicAsync(new("invoices") { Partitions = 3 }, Ct);
-        await using ShopDb db = new((DbContextOptions<ShopDb>)ShopDb.Connect(new DbContextOptionsBuilder<ShopDb>(), $"{Database};Pooling=false").Options);
-        await db.Database.EnsureCreatedAsync(Ct);
+        await using (ShopProcess creating = new(service, ["fill", Address, Database, "0"]))
+        {
+            await creating.FinishAsync();
+        }
         _shops.AddRange(Enumerable.Range(0, 3).Select(StartShop));
 
         for (int kill = 0; kill < kills; kill++)
@@ -60,17 +63,17 @@ public sealed class OutboxKillTests : IAsyncDisposable
         }
 
         await Task.WhenAll(_shops.Select(shop => shop.StopSellingAsync()));
-        List<Order> committed = await db.Orders.OrderBy(order => order.Customer).ThenBy(order => order.Number).ToListAsync(Ct);
-        await db.Database.OpenConnectionAsync(Ct);
-        await Eventually.TrueAsync(async () => await db.Invoices.CountAsync(Ct) >= committed.Count, explain: Logs);
+        List<Order> committed = await QueryAsync(
+            """SELECT "Customer", "Number", "Id" FROM "Orders" ORDER BY 1, 2""", row => new Order(row.GetString(0), row.GetInt32(1), row.GetGuid(2)));
+        await Eventually.TrueAsync(async () => (await ReadBilledAsync()).Count >= committed.Count, explain: Logs);
         await Eventually.ValueAsync(() => client.Queues.DescribeAsync("orders", "billing", Ct), queue => queue.Counts.Lag == 0);
-        await Eventually.TrueAsync(async () => !await db.Set<OutboxRecord>().AnyAsync(Ct), explain: Logs);
+        await Eventually.TrueAsync(async () => await QueryAsync("SELECT 1 FROM streamhouse_outbox_records", _ => true) is [], explain: Logs);
 
         // The sort is stable, so it keeps each key's order in the log.
         committed.ShouldNotBeEmpty();
         (await client.ReadOrdersAsync()).OrderBy(order => order.Customer, StringComparer.Ordinal).ShouldBe(committed);
         Guid[] ids = [.. committed.Select(order => order.Id).Order()];
-        (await db.Invoices.Select(invoice => invoice.Order).ToListAsync(Ct)).Order().ShouldBe(ids);
+        (await ReadBilledAsync()).Order().ShouldBe(ids);
         (await client.ReadOrdersAsync("invoices")).Select(order => order.Id).Order().ShouldBe(ids);
         TestContext.Current.TestOutputHelper.WriteLine($"{kills} kills, {committed.Count} committed orders");
 
@@ -86,6 +89,22 @@ public sealed class OutboxKillTests : IAsyncDisposable
         _data.Dispose();
     }
 
+    private Task<List<Guid>> ReadBilledAsync() => QueryAsync("SELECT \"Order\" FROM \"Invoices\"", row => row.GetGuid(0));
+
+    // This process has EF Core 11, which cannot reach MariaDB.
+    private async Task<List<T>> QueryAsync<T>(string sql, Func<DbDataReader, T> read)
+    {
+        await using DbDataSource source = _mariaDb is null ? NpgsqlDataSource.Create(Database) : new MySqlDataSource(Database);
+        await using DbCommand command = source.CreateCommand(_mariaDb is null ? sql : sql.Replace('"', '`'));
+        await using DbDataReader reader = await command.ExecuteReaderAsync(Ct);
+        List<T> rows = [];
+        while (await reader.ReadAsync(Ct))
+        {
+            rows.Add(read(reader));
+        }
+        return rows;
+    }
+
     private string Logs() => string.Join("\n\n", _shops.Select(shop => shop.Log));
 
     private async Task RestartAsync(ShopProcess shop)
@@ -95,7 +114,8 @@ public sealed class OutboxKillTests : IAsyncDisposable
         _shops[index] = StartShop(index);
     }
 
-    private ShopProcess StartShop(int index) => new(index == 0 ? "sell" : "sell-gifts", Address, Database);
+    private ShopProcess StartShop(int index) =>
+        new(_mariaDb is null ? ShopProcess.OnPostgres : ShopProcess.OnMariaDb, [index == 0 ? "sell" : "sell-gifts", Address, Database]);
 
     private Task RestartDatabaseAsync() => _mariaDb?.RestartAsync() ?? RestartPostgresAsync();
 

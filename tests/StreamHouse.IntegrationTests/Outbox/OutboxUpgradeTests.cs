@@ -10,7 +10,7 @@ using StreamHouse.ShopService;
 namespace StreamHouse.IntegrationTests.Outbox;
 
 /// <summary>The tables and the position of 0.6.0 pass through the migration that EF generates.</summary>
-public abstract class OutboxUpgradeContract(DatabaseKind kind) : OutboxRig(kind)
+public abstract class OutboxUpgradeContract(ITestDatabase database) : OutboxRig(database)
 {
     private const int Lane = 46;
 
@@ -91,6 +91,6 @@ public abstract class OutboxUpgradeContract(DatabaseKind kind) : OutboxRig(kind)
     }
 }
 
-public sealed class SqliteOutboxUpgradeTests() : OutboxUpgradeContract(DatabaseKind.Sqlite);
+public sealed class SqliteOutboxUpgradeTests() : OutboxUpgradeContract(new SqliteDatabase());
 
-public sealed class PostgresOutboxUpgradeTests() : OutboxUpgradeContract(DatabaseKind.Postgres);
+public sealed class PostgresOutboxUpgradeTests() : OutboxUpgradeContract(new PostgresDatabase());

@@ -16,7 +16,7 @@ using StreamHouse.ShopService;
 namespace StreamHouse.IntegrationTests.Outbox;
 
 [Quick]
-public sealed class PublishingTests() : OutboxRig(DatabaseKind.Sqlite)
+public sealed class PublishingTests() : OutboxRig(new SqliteDatabase())
 {
     [Theory]
     [InlineData(false)]

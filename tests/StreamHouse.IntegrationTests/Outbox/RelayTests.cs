@@ -19,7 +19,7 @@ using V1 = StreamHouse.Rpc.V1;
 namespace StreamHouse.IntegrationTests.Outbox;
 
 [Quick]
-public sealed class RelayTests() : OutboxRig(DatabaseKind.Sqlite)
+public sealed class RelayTests() : OutboxRig(new SqliteDatabase())
 {
     private string PositionTopic => $"{Name}.outbox";
 

@@ -4,7 +4,7 @@ using StreamHouse.Client.EntityFrameworkCore;
 namespace StreamHouse.IntegrationTests.Outbox;
 
 /// <summary>A quota makes the link to StreamHouse slow.</summary>
-public sealed class SlowRelayTests() : OutboxRig(DatabaseKind.Sqlite)
+public sealed class SlowRelayTests() : OutboxRig(new SqliteDatabase())
 {
     [Fact]
     [Long("Its backlog must outlast several leases.")]

@@ -6,7 +6,7 @@ using StreamHouse.Client.EntityFrameworkCore;
 
 namespace StreamHouse.IntegrationTests.Outbox;
 
-public sealed class TenantConnectionTests() : OutboxRig(DatabaseKind.Postgres)
+public sealed class TenantConnectionTests() : OutboxRig(new PostgresDatabase())
 {
     // Another user or search path can lead to another schema.
     [Theory]

@@ -8,7 +8,7 @@ namespace StreamHouse.IntegrationTests.Outbox;
 
 /// <summary>No record tells of work that was undone, and no work commits without its record.</summary>
 [Quick]
-public sealed class UndoneWorkTests() : OutboxRig(DatabaseKind.Sqlite)
+public sealed class UndoneWorkTests() : OutboxRig(new SqliteDatabase())
 {
     [Theory]
     [InlineData(true)]

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using StreamHouse.Client;
 using StreamHouse.Testing;
 using StreamHouse.Tests.Clusters;

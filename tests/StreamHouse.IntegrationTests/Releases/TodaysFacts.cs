@@ -71,6 +71,6 @@ public sealed class TodaysFacts
     {
         DirectoryInfo configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!;
         string name = $"StreamHouse.Aspire.{part}";
-        return MetadataReference.CreateFromFile(Path.Combine(GuidePages.Root, "src", name, "bin", configuration.Name, "net10.0", $"{name}.dll"));
+        return MetadataReference.CreateFromFile(Path.Combine(GuidePages.Root, "src", name, "bin", configuration.Name, "net11.0", $"{name}.dll"));
     }
 }

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Text.Json;
 using StreamHouse.Cli.Shell;
 using StreamHouse.IntegrationTests.Cli;

@@ -1,3 +1,5 @@
+using System.Text;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Avro.Generic;
 using Avro.IO;
@@ -90,6 +92,19 @@ public sealed class DecodingTests(BrowsingRig rig)
 
         await rig.Records.SetSchemaAsync(topic, new RecordSchema(SchemaType.Protobuf, Shop, "shop.Outer.Order"));
         Text((await rig.AllAsync(topic))[2].Value).ShouldBe(Json);
+    }
+
+    [Fact]
+    public void MessagePack_shows_the_kinds_that_json_lacks()
+    {
+        using MemoryStream text = new();
+        using (Utf8JsonWriter json = new(text))
+        {
+            byte[] value = Convert.FromHexString("96" + "C0" + "CFFFFFFFFFFFFFFFFF" + "CA3DCCCCCD" + "C40161" + "D6FF00000001" + "D40562");
+            MessagePackDecoder.Instance.Decode(value, isFramed: false, json);
+        }
+
+        Encoding.UTF8.GetString(text.ToArray()).ShouldBe("""[null,18446744073709551615,0.1,"YQ==","1970-01-01T00:00:01Z","Yg=="]""");
     }
 
     [Fact]

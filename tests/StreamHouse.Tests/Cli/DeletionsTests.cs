@@ -81,6 +81,6 @@ public sealed class DeletionsTests
             },
             stop.Token);
         int exitCode = deletions.Write(new Terminal { Input = Stream.Null, Output = output, Error = error }, OutputFormat.Json);
-        return (exitCode, JsonDocument.Parse(Encoding.UTF8.GetString(output.ToArray())).RootElement, error.ToString());
+        return (exitCode, JsonElement.Parse(Encoding.UTF8.GetString(output.ToArray())), error.ToString());
     }
 }

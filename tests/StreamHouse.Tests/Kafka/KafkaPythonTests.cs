@@ -31,7 +31,7 @@ public sealed class KafkaPythonTests
     {
         string[] words = bytesAndValues.Split(' ', 2);
         byte[] bytes = Convert.FromHexString(words[0]);
-        string[] expected = [.. JsonDocument.Parse(words[1]).RootElement.EnumerateArray().Select(v => v.ToString())];
+        string[] expected = [.. JsonElement.Parse(words[1]).EnumerateArray().Select(v => v.ToString())];
         var codec = MessageCodec.Of(message);
 
         object read = codec.Read(bytes, version, out int remaining);

@@ -12,8 +12,8 @@ public sealed class BuildScriptTests : IDisposable
         echo build >>builds
         [ ! -e broken ] || exit 1
         if [ "$1" = publish ]; then touch artifacts/streamhouse artifacts/streamctl; exit; fi
-        mkdir -p src/StreamHouse.{Server,Cli}/bin/Release/net10.0
-        touch src/StreamHouse.{Server,Cli}/bin/Release/net10.0/{streamhouse,streamctl}
+        mkdir -p src/StreamHouse.{Server,Cli}/bin/Release/net11.0
+        touch src/StreamHouse.{Server,Cli}/bin/Release/net11.0/{streamhouse,streamctl}
         """;
 
     private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-build-").FullName;

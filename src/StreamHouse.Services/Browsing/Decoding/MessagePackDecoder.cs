@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
 using MessagePack;
@@ -24,6 +23,19 @@ internal sealed class MessagePackDecoder : IValueDecoder
         }
     }
 
+    private static void WriteExtension(ReadOnlySpan<byte> token, Utf8JsonWriter json)
+    {
+        MessagePackReader header = new(token);
+        if (header.ReadExtHeader().TypeCode == ReservedMessagePackExtensionTypeCode.DateTime)
+        {
+            json.WriteStringValue(new MessagePackReader(token).ReadTimestamp());
+        }
+        else
+        {
+            json.WriteBase64StringValue(token[(int)header.BytesConsumed..]);
+        }
+    }
+
     private static void Write(ref MessagePackReader reader, Utf8JsonWriter json)
     {
         switch (reader.NextMessagePackType)
@@ -46,13 +58,13 @@ internal sealed class MessagePackDecoder : IValueDecoder
                 }
                 json.WriteEndArray();
                 break;
-            case MessagePackType.Integer when reader.NextCode == MessagePackCode.UInt64:
+            case MessagePackType.Integer when reader.TryPeek(out byte code) && code == MessagePackCode.UInt64:
                 json.WriteNumberValue(reader.ReadUInt64());
                 break;
             case MessagePackType.Integer:
                 json.WriteNumberValue(reader.ReadInt64());
                 break;
-            case MessagePackType.Float when reader.NextCode == MessagePackCode.Float32:
+            case MessagePackType.Float when reader.TryPeek(out byte code) && code == MessagePackCode.Float32:
                 json.WriteFloating(reader.ReadSingle());
                 break;
             case MessagePackType.Float:
@@ -65,18 +77,16 @@ internal sealed class MessagePackDecoder : IValueDecoder
                 json.WriteStringValue(reader.ReadString());
                 break;
             case MessagePackType.Binary:
-                json.WriteBase64StringValue(reader.ReadBytes()!.Value.ToArray());
-                break;
-            case MessagePackType.Extension when reader.CreatePeekReader().ReadExtensionFormatHeader().TypeCode == -1:
-                json.WriteStringValue(reader.ReadDateTime());
+                json.WriteBase64StringValue(reader.ReadBinary());
                 break;
             case MessagePackType.Extension:
-                json.WriteBase64StringValue(reader.ReadExtensionFormat().Data.ToArray());
+                WriteExtension(reader.ReadRaw(), json);
                 break;
-            default:
-                reader.ReadNil();
+            case MessagePackType.Nil when reader.TryReadNil():
                 json.WriteNullValue();
                 break;
+            default:
+                throw new InvalidDataException("It has a byte that MessagePack does not use.");
         }
     }
 }

@@ -1,13 +1,6 @@
 // A day in the life of @platformatic/kafka; DayInTheLifeTests tells the operations. Arguments: bootstrap address.
+import { Admin, ConfigResourceTypes, Consumer, Producer, stringDeserializers, stringSerializers } from '@platformatic/kafka';
 import lines from './lines.cjs';
-
-// Node 20 lacks it.
-Promise.withResolvers ??= () => {
-  const deferred = {};
-  deferred.promise = new Promise((resolve, reject) => Object.assign(deferred, { resolve, reject }));
-  return deferred;
-};
-const { Admin, ConfigResourceTypes, Consumer, Producer, stringDeserializers, stringSerializers } = await import('@platformatic/kafka');
 
 const base = { clientId: 'day', bootstrapBrokers: [process.argv[2]], retries: 50, retryDelay: 200 };
 const admin = new Admin(base);

@@ -10,7 +10,7 @@ using StreamHouse.ShopService;
 namespace StreamHouse.IntegrationTests.Outbox;
 
 /// <summary>Has the conventions that teams apply to a whole model.</summary>
-internal sealed class ConventionalDb(DbContextOptions options) : DbContext(options)
+internal sealed partial class ConventionalDb(DbContextOptions options) : DbContext(options)
 {
     public override Task<int> SaveChangesAsync(CancellationToken cancellationToken = default)
     {
@@ -31,10 +31,7 @@ internal sealed class ConventionalDb(DbContextOptions options) : DbContext(optio
     protected override void OnModelCreating(ModelBuilder modelBuilder)
     {
         modelBuilder.AddStreamHouseTables().Entity<Invoice>();
-        if (Database.IsNpgsql())
-        {
-            NpgsqlModelBuilderExtensions.UseHiLo(modelBuilder);
-        }
+        UseSequences(modelBuilder);
         foreach (IMutableEntityType type in modelBuilder.Model.GetEntityTypes().ToList())
         {
             EntityTypeBuilder entity = modelBuilder.Entity(type.ClrType).ToTable($"Tbl{type.GetTableName()}");
@@ -48,6 +45,8 @@ internal sealed class ConventionalDb(DbContextOptions options) : DbContext(optio
             }
         }
     }
+
+    partial void UseSequences(ModelBuilder model);
 
     internal sealed class Billing(ConventionalDb db) : IRecordHandler<Order>
     {

@@ -1,14 +1,11 @@
 using System.Diagnostics;
 using MySqlConnector;
-using StreamHouse.IntegrationTests.Outbox;
 using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
-[assembly: AssemblyFixture(typeof(MariaDbServer))]
-
 namespace StreamHouse.IntegrationTests.Outbox;
 
-/// <summary>A MariaDB server on loopback. The one that all tests share starts when the first of them asks for a database.</summary>
+/// <summary>A MariaDB server on loopback. It starts when a test first asks for a database.</summary>
 public sealed class MariaDbServer : IAsyncDisposable
 {
     private const string Program = "/usr/sbin/mariadbd";
@@ -19,9 +16,6 @@ public sealed class MariaDbServer : IAsyncDisposable
     private int _port, _databases;
 
     public MariaDbServer() => _started = new(RestartAsync);
-
-    /// <summary>Returns the connection string of a new database of the shared server.</summary>
-    public static async Task<string> CreateDatabaseAsync() => await (await TestContext.Current.GetFixture<MariaDbServer>())!.AddDatabaseAsync();
 
     public async Task<string> AddDatabaseAsync()
     {

@@ -13,7 +13,7 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.IntegrationTests.Outbox;
 
 /// <summary>What the outbox does alike on each database.</summary>
-public abstract class OutboxContract(DatabaseKind kind) : OutboxRig(kind)
+public abstract class OutboxContract(ITestDatabase database) : OutboxRig(database)
 {
     [Fact]
     public async Task Only_committed_saves_are_published()
@@ -212,7 +212,8 @@ public abstract class OutboxContract(DatabaseKind kind) : OutboxRig(kind)
         Guid topic = (await Client.Admin.GetTopicAsync("orders", Ct)).Topic.Id;
         string[] ids = [InboxIdOf(order, original.Headers), $"{topic}/0/{offset}/{sent.ToUnixTimeMilliseconds()}"];
         List<InboxRow> rows = await Db.Set<InboxRow>().AsNoTracking().ToListAsync(Ct);
-        rows.Select(row => row.RecordId).ShouldBe(Db.Database.IsMySql() ? ids.Select(id => RecordIds.Shorten("billing", id)) : ids, ignoreOrder: true);
+        bool isMySql = Db.Database.ProviderName!.EndsWith("MySql", StringComparison.Ordinal);
+        rows.Select(row => row.RecordId).ShouldBe(isMySql ? ids.Select(id => RecordIds.Shorten("billing", id)) : ids, ignoreOrder: true);
         rows.ShouldAllBe(row => row.ExpiresMs > sent.AddDays(37).ToUnixTimeMilliseconds() && row.ExpiresMs < sent.AddDays(38).ToUnixTimeMilliseconds());
 
         static void ConfigureQueue(QueueHandlerOptions queue)
@@ -228,6 +229,3 @@ public abstract class OutboxContract(DatabaseKind kind) : OutboxRig(kind)
         }
     }
 }
-
-[Quick]
-public sealed class SqliteOutboxTests() : OutboxContract(DatabaseKind.Sqlite);

@@ -12,7 +12,7 @@ using StreamHouse.ShopService;
 namespace StreamHouse.IntegrationTests.Outbox;
 
 /// <summary>Adds what needs concurrent transactions or a retrying execution strategy.</summary>
-public abstract class ServerOutboxContract(DatabaseKind kind) : OutboxContract(kind)
+public abstract class ServerOutboxContract(ITestDatabase database) : OutboxContract(database)
 {
     /// <summary>A query with a row for each statement that waits for a lock.</summary>
     protected abstract FormattableString Blocked { get; }
@@ -165,24 +165,4 @@ public abstract class ServerOutboxContract(DatabaseKind kind) : OutboxContract(k
         await using AsyncServiceScope services = Writer.Services.CreateAsyncScope();
         return (await services.ServiceProvider.GetRequiredService<ShopDb>().Database.SqlQuery<int>(Blocked).ToListAsync(Ct)).Count > 0;
     }
-}
-
-public sealed class PostgresOutboxTests() : ServerOutboxContract(DatabaseKind.Postgres)
-{
-    protected override FormattableString Blocked => $"SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'";
-
-    [Fact]
-    public async Task A_save_fails_if_the_users_code_has_hidden_an_error_that_ends_its_transaction()
-    {
-        Db.SavedChanges += (_, _) => Should.Throw<Npgsql.PostgresException>(() => Db.Database.ExecuteSqlRaw("SELECT 1 / 0"));
-        Db.Place("ann", 1);
-
-        await Should.ThrowAsync<Npgsql.PostgresException>(Db.SaveAndPublishAsync(Ct));
-    }
-}
-
-public sealed class MariaDbOutboxTests() : ServerOutboxContract(DatabaseKind.MariaDb)
-{
-    protected override FormattableString Blocked =>
-        $"SELECT 1 FROM information_schema.processlist WHERE db = database() AND command = 'Query' AND time_ms > 500";
 }

@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Json;
-using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
@@ -12,7 +11,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Npgsql;
 using StreamHouse.Client;
 using StreamHouse.Client.EntityFrameworkCore;
 using StreamHouse.Client.EntityFrameworkCore.Receiving;
@@ -25,23 +23,14 @@ using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Outbox;
 
-public enum DatabaseKind
-{
-    Sqlite,
-    Postgres,
-    MariaDb,
-}
-
 /// <summary>A server, a database, and instances of a service. Their contexts are pooled, and retry on a database server.</summary>
-public abstract class OutboxRig(DatabaseKind kind) : IAsyncLifetime
+public abstract class OutboxRig(ITestDatabase database) : IAsyncLifetime
 {
     /// <summary>Of all statements of a save, only the insertion of its records has this text.</summary>
     protected const string Insert = "noted_ms";
 
-    private readonly TempFolder _folder = new();
     private readonly List<IHost> _hosts = [];
     private readonly List<IServiceScope> _scopes = [];
-    private NpgsqlDataSource? _postgres;
 
     /// <summary>The hooks of <see cref="Writer"/>.</summary>
     internal DatabaseHooks Hooks { get; } = new();
@@ -66,13 +55,7 @@ public abstract class OutboxRig(DatabaseKind kind) : IAsyncLifetime
     {
         Server = await TestServer.StartAsync(new TestServerOptions { Topics = { ["orders"] = 1, ["invoices"] = 1 } }, Ct);
         Client = new(PatientClient.Options(Server.GrpcAddress));
-        Database = kind switch
-        {
-            DatabaseKind.Postgres => await PostgresServer.CreateDatabaseAsync(),
-            DatabaseKind.MariaDb => await MariaDbServer.CreateDatabaseAsync(),
-            _ => $"Data Source={_folder.Path}/shop.db;Default Timeout=120",
-        };
-        _postgres = kind == DatabaseKind.Postgres ? NpgsqlDataSource.Create(Database) : null;
+        Database = await database.CreateAsync();
         Writer = await StartAsync(outbox => outbox.Relays = false, hooks: Hooks);
         Db = Open(Writer);
         await Db.Database.EnsureCreatedAsync(Ct);
@@ -85,13 +68,7 @@ public abstract class OutboxRig(DatabaseKind kind) : IAsyncLifetime
         _hosts.ForEach(host => host.Dispose());
         await Client.DisposeAsync();
         await Server.DisposeAsync();
-        _postgres?.Dispose();
-        if (kind == DatabaseKind.Sqlite)
-        {
-            using SqliteConnection pooled = new(Database);
-            SqliteConnection.ClearPool(pooled);
-        }
-        _folder.Dispose();
+        database.Dispose();
     }
 
     internal async Task<IHost> StartAsync(Action<OutboxOptions>? outbox = null, Action<IServiceCollection>? more = null, DatabaseHooks? hooks = null)
@@ -107,12 +84,8 @@ public abstract class OutboxRig(DatabaseKind kind) : IAsyncLifetime
     }
 
     // EF objects to more than twenty kinds of options in a process.
-    protected DbContextOptionsBuilder Connect(DbContextOptionsBuilder options) => (kind switch
-    {
-        DatabaseKind.Postgres => options.UseNpgsql(_postgres!, npgsql => npgsql.EnableRetryOnFailure()),
-        DatabaseKind.MariaDb => ShopDb.Connect(options, Database),
-        _ => options.UseSqlite(Database),
-    }).ConfigureWarnings(warnings => warnings.Ignore(CoreEventId.ManyServiceProvidersCreatedWarning));
+    protected DbContextOptionsBuilder Connect(DbContextOptionsBuilder options) =>
+        database.Connect(options).ConfigureWarnings(warnings => warnings.Ignore(CoreEventId.ManyServiceProvidersCreatedWarning));
 
     /// <summary>Runs the commands of the migration that EF would generate between two models. Null has no tables.</summary>
     protected async Task MigrateAsync(DbContext? from, DbContext? to)
