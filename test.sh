@@ -168,7 +168,7 @@ suite() {
 
   mkdir -p "$results/$1"
   timeout --foreground --kill-after=10 $seconds env "${settings[@]}" "${program[@]}" \
-    -noLogo -noColor -longRunning 60 -xml "$step.xml" "${options[@]}" "${@:3}" >"$step.log" 2>&1 || status=$?
+    -noLogo -noColor -longRunning 60 -result-xml "$step.xml" "${options[@]}" "${@:3}" >"$step.log" 2>&1 || status=$?
   echo $status >"$step.status"
   printf '%5d s  %-9s  %-28s  %s\n' $((SECONDS - began)) "$1" "$2" "$($report counts "$step" || true)"
 }

@@ -8,9 +8,9 @@ COPY . .
 RUN ./build.sh
 
 FROM mcr.microsoft.com/dotnet/aspnet:11.0 AS runtime
-# The health check needs curl. The programs use the system's zstd.
+# The health check needs curl.
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends curl libzstd1 \
+    && apt-get install -y --no-install-recommends curl \
     && rm -rf /var/lib/apt/lists/* \
     && install -d -o 1654 -g 1654 /data
 COPY --from=build /source/artifacts/streamhouse /source/artifacts/streamctl /source/artifacts/libe_sqlite3.so /usr/local/bin/

@@ -15,14 +15,14 @@ public sealed class RecordBatchReader : IDisposable
 
     /// <summary>Creates a reader that refuses batches which decompress to more than <paramref name="decompressedBytesMax"/> bytes.</summary>
     public RecordBatchReader(int decompressedBytesMax = DefaultDecompressedBytesMax)
-        : this(decompressedBytesMax, Zstd.Fastest)
+        : this(decompressedBytesMax, turns: null)
     {
     }
 
-    internal RecordBatchReader(int decompressedBytesMax, Zstd zstd, UnpackingTurns? turns = null)
+    internal RecordBatchReader(int decompressedBytesMax, UnpackingTurns? turns)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(decompressedBytesMax);
-        _decompressor = new Decompressor(decompressedBytesMax, zstd, turns);
+        _decompressor = new Decompressor(decompressedBytesMax, turns);
     }
 
     /// <summary>Whether other readers wait until this one is cleared, or opens a batch.</summary>

@@ -9,7 +9,7 @@ namespace StreamHouse.Records;
 internal static class ServerReaders
 {
     /// <summary>A reader that refuses batches which decompress to more than <paramref name="bytesMax"/>.</summary>
-    public static RecordBatchReader UpTo(int bytesMax) => new(bytesMax, Zstd.Fastest, UnpackingTurns.OfProcess);
+    public static RecordBatchReader UpTo(int bytesMax) => new(bytesMax, UnpackingTurns.OfProcess);
 
     /// <summary>A reader of stored batches, with <see cref="LimitOfLogs"/>.</summary>
     public static RecordBatchReader OfLogs(int acceptedBytesMax) => UpTo(LimitOfLogs(acceptedBytesMax));

@@ -6,9 +6,7 @@ using StreamHouse.Records.Compression;
 
 namespace StreamHouse.Benchmarks.Records;
 
-/// <summary>
-/// zstd by the system's library and by its managed port, on 128 KiB of JSON. Times are per KiB. The library stays in use as long as it is faster.
-/// </summary>
+/// <summary>zstd on 128 KiB of JSON. Times are per KiB.</summary>
 public class ZstdBenchmarks : IDisposable
 {
     private const int KiB = 128;
@@ -18,9 +16,6 @@ public class ZstdBenchmarks : IDisposable
     private byte[] _compressed = [];
     private Compressor _compressor = null!;
     private Decompressor _decompressor = null!;
-
-    [Params(false, true)]
-    public bool Managed { get; set; }
 
     [GlobalSetup]
     public void Setup()
@@ -33,9 +28,8 @@ public class ZstdBenchmarks : IDisposable
         }
 
         _data = Encoding.ASCII.GetBytes(text.ToString(0, KiB * 1024));
-        Zstd zstd = Managed ? Zstd.Managed : Zstd.Fastest;
-        _compressor = new Compressor(zstd);
-        _decompressor = new Decompressor(_data.Length, zstd);
+        _compressor = new Compressor();
+        _decompressor = new Decompressor(_data.Length);
         Compress();
         _compressed = _output.Span.ToArray();
     }

@@ -70,7 +70,9 @@ public sealed class LatencyHistogram
     public static AppendSteps? At(IReadOnlyList<LatencyBucket> buckets, double percentile)
     {
         ArgumentNullException.ThrowIfNull(buckets);
-        long rank = (long)Math.Ceiling(buckets.Sum(static b => b.Appends) * (decimal)percentile / 100);
+
+        // As a double, 99.9 is a little more than that, which would raise the rank.
+        long rank = (long)Math.Ceiling(buckets.Sum(static b => b.Appends) * Math.Round((decimal)percentile, 6) / 100);
         foreach (LatencyBucket bucket in buckets)
         {
             if ((rank -= bucket.Appends) <= 0)

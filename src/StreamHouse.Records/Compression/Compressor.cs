@@ -1,14 +1,9 @@
 namespace StreamHouse.Records.Compression;
 
 /// <summary>Compresses the records of one batch at a time. It keeps codec state that is expensive to create.</summary>
-internal sealed class Compressor(Zstd zstd) : IDisposable
+internal sealed class Compressor : IDisposable
 {
-    private ZstdCompressor? _zstd;
-
-    public Compressor()
-        : this(Zstd.Fastest)
-    {
-    }
+    private readonly ZstdCodec _zstd = new();
 
     /// <summary>Appends <paramref name="input"/>, compressed, to <paramref name="output"/>.</summary>
     /// <param name="codec">The codec.</param>
@@ -30,26 +25,12 @@ internal sealed class Compressor(Zstd zstd) : IDisposable
                 Lz4Codec.Compress(input, level, output);
                 break;
             case CompressionCodec.Zstd:
-                CompressZstd(input, level, output);
+                _zstd.Compress(input, level, output);
                 break;
             default:
                 throw new RecordFormatException(RecordBatchError.UnknownCodec, $"Compression codec {(int)codec} is unknown.");
         }
     }
 
-    public void Dispose()
-    {
-        _zstd?.Dispose();
-        _zstd = null;
-    }
-
-    private void CompressZstd(ReadOnlySpan<byte> input, int? level, PooledBytes output)
-    {
-        _zstd ??= new ZstdCompressor(zstd);
-        _zstd.Compress(input, level, output);
-        if (_zstd.IsLarge)
-        {
-            Dispose();
-        }
-    }
+    public void Dispose() => _zstd.Dispose();
 }

@@ -1,15 +1,10 @@
 namespace StreamHouse.Records.Compression;
 
 /// <summary>Decompresses the records of one batch at a time into a buffer that it reuses. It never exceeds its limit, whatever the input.</summary>
-internal sealed class Decompressor(int bytesMax, Zstd zstd, UnpackingTurns? turns = null) : IDisposable
+internal sealed class Decompressor(int bytesMax, UnpackingTurns? turns = null) : IDisposable
 {
     private readonly PooledBytes _output = new(bytesMax, turns);
-    private ZstdDecompressor? _zstd;
-
-    public Decompressor(int bytesMax)
-        : this(bytesMax, Zstd.Fastest)
-    {
-    }
+    private readonly ZstdCodec _zstd = new();
 
     /// <inheritdoc cref="PooledBytes.IsInTheWay"/>
     public bool IsInTheWay => _output.IsInTheWay;
@@ -23,7 +18,7 @@ internal sealed class Decompressor(int bytesMax, Zstd zstd, UnpackingTurns? turn
             CompressionCodec.Gzip => GzipCodec.TryDecompress(input, _output),
             CompressionCodec.Snappy => SnappyCodec.TryDecompress(input, _output),
             CompressionCodec.Lz4 => Lz4Codec.TryDecompress(input, _output),
-            CompressionCodec.Zstd => DecompressZstd(input),
+            CompressionCodec.Zstd => _zstd.TryDecompress(input, _output),
             _ => RecordBatchError.UnknownCodec,
         };
         output = error == RecordBatchError.None ? _output.Span : default;
@@ -36,20 +31,6 @@ internal sealed class Decompressor(int bytesMax, Zstd zstd, UnpackingTurns? turn
     public void Dispose()
     {
         _output.Dispose();
-        _zstd?.Dispose();
-        _zstd = null;
-    }
-
-    private RecordBatchError DecompressZstd(ReadOnlySpan<byte> input)
-    {
-        _zstd ??= new ZstdDecompressor(zstd);
-        RecordBatchError error = _zstd.TryDecompress(input, _output);
-        if (_zstd.IsLarge)
-        {
-            _zstd.Dispose();
-            _zstd = null;
-        }
-
-        return error;
+        _zstd.Dispose();
     }
 }

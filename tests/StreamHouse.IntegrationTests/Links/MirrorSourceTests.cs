@@ -20,7 +20,7 @@ public sealed class MirrorSourceTests
 
     private static readonly MirrorRequest Orders = new("east") { Topic = Topic };
 
-    [Theory]
+    [Theory(DisableParallelization = true)]
     [InlineData(MockCluster.Old)]
     [InlineData(MockCluster.Recent)]
     public async Task A_mirror_of_the_mock_cluster_equals_it_while_leaders_move_and_requests_fail(string version)

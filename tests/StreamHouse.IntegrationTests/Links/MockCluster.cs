@@ -64,6 +64,9 @@ internal sealed unsafe class MockCluster : IDisposable
         }
     }
 
+    /// <summary>
+    /// No other test may run meanwhile. The mock binds its port again, and aborts if a process that is just starting still has the old socket.
+    /// </summary>
     public void SetDown(int broker)
     {
         Cut(broker);

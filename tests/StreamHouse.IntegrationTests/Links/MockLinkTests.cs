@@ -13,7 +13,7 @@ public sealed class MockLinkTests
 
     public static TheoryData<string> Versions => [MockCluster.Old, MockCluster.Recent];
 
-    [Theory]
+    [Theory(DisableParallelization = true)]
     [MemberData(nameof(Versions))]
     public async Task A_link_reads_from_several_leaders_and_follows_one_that_moves(string version)
     {
@@ -46,7 +46,7 @@ public sealed class MockLinkTests
         (await link.ReadEndsAsync(Partitions, Ct)).ShouldBe([4, 4, 3, 3, 3, 3]);
     }
 
-    [Theory]
+    [Theory(DisableParallelization = true)]
     [MemberData(nameof(Versions))]
     public async Task A_link_follows_a_coordinator_and_does_without_the_missing_apis(string version)
     {

@@ -32,7 +32,7 @@ internal static class UnpackingWorkload
 
     private static void Read(UnpackingTurns turns, byte[] batch, int reader)
     {
-        using RecordBatchReader batches = new(RecordBatchReader.DefaultDecompressedBytesMax, Zstd.Fastest, turns);
+        using RecordBatchReader batches = new(RecordBatchReader.DefaultDecompressedBytesMax, turns);
         for (int read = 0; read < 4; read++)
         {
             RecordReader records = batches.Open(batch);

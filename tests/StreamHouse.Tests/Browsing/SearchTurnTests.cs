@@ -20,7 +20,7 @@ public sealed class SearchTurnTests
         (UnpackingTurns turns, ManualTimeProvider clock) = (new(1, Timeout.InfiniteTimeSpan), new());
         using ChunkReader search = new(rig.Engine.Broker, rig.CallerOf("admin"), topic, new FetchMemory(1 << 20, clock), clock, Ct)
         {
-            Reader = new(16 << 20, Zstd.Fastest, turns),
+            Reader = new(16 << 20, turns),
         };
         List<long> order = [];
         Thread other = new(() =>

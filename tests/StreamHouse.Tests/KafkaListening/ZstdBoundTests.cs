@@ -1,5 +1,5 @@
+using System.IO.Compression;
 using StreamHouse.FrontEnds.Kafka.Producing;
-using ZstdSharp;
 
 namespace StreamHouse.Tests.KafkaListening;
 
@@ -15,9 +15,10 @@ public sealed class ZstdBoundTests
     [Fact]
     public void A_small_frame_with_a_size_is_bounded()
     {
-        using Compressor compressor = new();
+        byte[] frame = new byte[100];
+        ZstandardEncoder.TryCompress(new byte[16_384], frame, out int length).ShouldBeTrue();
 
-        ZstdBound.Of(compressor.Wrap(new byte[16_384])).ShouldBe(128 << 10);
+        ZstdBound.Of(frame.AsSpan(0, length)).ShouldBe(128 << 10);
     }
 
     [Fact]
@@ -43,7 +44,7 @@ public sealed class ZstdBoundTests
     private static byte[] Streamed(int bytes)
     {
         using MemoryStream output = new();
-        using (CompressionStream stream = new(output))
+        using (ZstandardStream stream = new(output, CompressionMode.Compress))
         {
             stream.Write(new byte[bytes]);
         }

@@ -35,12 +35,19 @@ public sealed class CodecVariantTests
     public void Frames_of_other_shapes_are_read(CompressionCodec codec, string hex) =>
         ReadsExpected(codec, hex, new Decompressor(10_000));
 
+    // The first needs a window of 2 TiB, and the second a dictionary.
     [Theory]
-    [InlineData(ZstdTwoFrames)]
-    [InlineData(ZstdChecksum)]
-    [InlineData(ZstdLargeWindow)]
-    public void Zstd_frames_are_read_without_a_native_library(string hex) =>
-        ReadsExpected(CompressionCodec.Zstd, hex, new Decompressor(10_000, Zstd.Managed));
+    [InlineData("28B52FFD00F8010000")]
+    [InlineData("28B52FFD210100010000")]
+    [InlineData("")]
+    public void Zstd_refuses_a_frame_that_it_cannot_read_and_then_reads_the_next(string hex)
+    {
+        var decompressor = new Decompressor(10_000);
+
+        decompressor.TryDecompress(CompressionCodec.Zstd, Convert.FromHexString(hex), out _).ShouldBe(RecordBatchError.CorruptCompression);
+
+        ReadsExpected(CompressionCodec.Zstd, ZstdTwoFrames, decompressor);
+    }
 
     [Theory]
     [InlineData(CompressionCodec.Gzip, -1, 1, 9)]
@@ -50,18 +57,15 @@ public sealed class CodecVariantTests
     {
         byte[] data = Encoding.ASCII.GetBytes(string.Concat(Enumerable.Range(0, 20_000).Select(i => $"{i * 7919 % 1000} ")));
         List<int> sizes = [];
-        foreach (Zstd zstd in new[] { Zstd.Fastest, Zstd.Managed })
+        using var compressor = new Compressor();
+        using var decompressor = new Decompressor(data.Length);
+        foreach (int level in levels)
         {
-            using var compressor = new Compressor(zstd);
-            using var decompressor = new Decompressor(data.Length, zstd == Zstd.Managed ? Zstd.Fastest : Zstd.Managed);
-            foreach (int level in levels)
-            {
-                using var output = new PooledBytes(Array.MaxLength);
-                compressor.Compress(codec, level, data, output);
-                decompressor.TryDecompress(codec, output.Span, out ReadOnlySpan<byte> read).ShouldBe(RecordBatchError.None);
-                read.SequenceEqual(data).ShouldBeTrue();
-                sizes.Add(output.Length);
-            }
+            using var output = new PooledBytes(Array.MaxLength);
+            compressor.Compress(codec, level, data, output);
+            decompressor.TryDecompress(codec, output.Span, out ReadOnlySpan<byte> read).ShouldBe(RecordBatchError.None);
+            read.SequenceEqual(data).ShouldBeTrue();
+            sizes.Add(output.Length);
         }
 
         sizes[2].ShouldBeLessThan(sizes.Max(), "levels make a difference");

@@ -13,7 +13,6 @@ public sealed class RecordFuzzTests : IDisposable
     private const int LimitBytes = 256 * 1024;
     private readonly GuardedBytes _guarded = new(64 * 1024);
     private readonly RecordBatchReader _reader = new(LimitBytes);
-    private readonly RecordBatchReader _managed = new(LimitBytes, Zstd.Managed);
 
     public static TheoryData<CompressionCodec> Codecs => [.. Enum.GetValues<CompressionCodec>()];
 
@@ -21,7 +20,6 @@ public sealed class RecordFuzzTests : IDisposable
     {
         _guarded.Dispose();
         _reader.Dispose();
-        _managed.Dispose();
     }
 
     [Theory]
@@ -126,7 +124,6 @@ public sealed class RecordFuzzTests : IDisposable
         Span<byte> guarded = _guarded.Copy(batch);
         RecordBatchError error = RecordBatchValidator.ValidateRecords(guarded, RecordBatchOrigin.Producer, _reader, out RecordBatchContent content);
         RecordBatchValidator.ValidateRecords(guarded, RecordBatchOrigin.Log, _reader, out _);
-        RecordBatchValidator.ValidateRecords(guarded, RecordBatchOrigin.Producer, _managed, out _);
         content.PayloadBytes.ShouldBeLessThanOrEqualTo(LimitBytes);
         try
         {

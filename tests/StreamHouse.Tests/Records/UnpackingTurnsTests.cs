@@ -40,7 +40,7 @@ public sealed class UnpackingTurnsTests
     [Fact]
     public void A_turn_ends_with_the_next_batch_and_after_a_refusal()
     {
-        using (RecordBatchReader reader = new(LargeBytes, Zstd.Fastest, _turns))
+        using (RecordBatchReader reader = new(LargeBytes, _turns))
         {
             Check(reader, Batch(CompressionCodec.Gzip, LargeBytes / 2, 1), LargeBytes / 2, 1);
             Check(reader, Batch(CompressionCodec.Gzip, 1000, 2), 1000, 2);
@@ -86,7 +86,7 @@ public sealed class UnpackingTurnsTests
             .Where(file => own.IsMatch(File.ReadAllText(file))).ShouldBeEmpty("Use ServerReaders.");
     }
 
-    private static RecordBatchReader Reader(UnpackingTurns turns) => new(RecordBatchReader.DefaultDecompressedBytesMax, Zstd.Fastest, turns);
+    private static RecordBatchReader Reader(UnpackingTurns turns) => new(RecordBatchReader.DefaultDecompressedBytesMax, turns);
 
     private static Task OnThread(Action work) => Task.Factory.StartNew(work, Ct, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 

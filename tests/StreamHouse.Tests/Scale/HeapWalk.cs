@@ -11,6 +11,9 @@ internal static class HeapWalk
 {
     private static readonly ConcurrentDictionary<Type, FieldInfo[]> Fields = [];
 
+    // A suspended call of .NET's own libraries. It does not tell its type, so it has no known fields.
+    private static readonly Type Continuation = Type.GetType("System.Runtime.CompilerServices.Continuation", throwOnError: true)!;
+
     /// <summary>Returns the bytes by the field through which they were found first.</summary>
     /// <param name="root">The object. It may change meanwhile.</param>
     /// <param name="isLeftOut">Ends the walk at an object.</param>
@@ -49,7 +52,7 @@ internal static class HeapWalk
             {
                 Follow(value, owner);
             }
-            else if (value is not null && !IsOfProcess(value) && !isLeftOut(value) && seen.Add(value))
+            else if (value is not null && !Continuation.IsInstanceOfType(value) && !IsOfProcess(value) && !isLeftOut(value) && seen.Add(value))
             {
                 open.Enqueue((value, owner));
             }

@@ -14,7 +14,7 @@ public sealed partial class LayeringTests
     private static readonly Dictionary<string, string[]> Packages = new()
     {
         ["Raft"] = ["Microsoft.CodeAnalysis.BannedApiAnalyzers"],
-        ["Records"] = ["K4os.Compression.LZ4.Streams", "Snappier", "ZstdSharp.Port"],
+        ["Records"] = ["K4os.Compression.LZ4.Streams", "Snappier"],
         ["Contracts"] = ["Microsoft.Extensions.Logging.Abstractions", "Microsoft.CodeAnalysis.BannedApiAnalyzers"],
         ["Broker"] = ["Microsoft.Extensions.Logging.Abstractions", "Microsoft.CodeAnalysis.BannedApiAnalyzers"],
         ["Kafka"] = [],
