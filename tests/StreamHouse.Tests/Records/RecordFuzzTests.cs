@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using StreamHouse.Records;
-using StreamHouse.Records.Compression;
 
 namespace StreamHouse.Tests.Records;
 
