@@ -32,9 +32,9 @@ internal sealed class Notes(DbContext db)
     public bool AreDoubtful => _isDoubtful || AreRolledBack;
 
     /// <summary>Whether the context has changes that no save has written.</summary>
-    public bool HasUnsavedChanges => !_isUnaccepted && (db.GetService<IStateManager>().ChangedCount > 0 || db.ChangeTracker.HasChanges());
+    public bool HasUnsavedChanges => !_isUnaccepted && db.ChangeTracker.HasChanges();
 
-    /// <summary>Whether some may tell of statements that have run in the present transaction. No change was pending at their time, or none is now.</summary>
+    /// <summary>Whether some may tell of statements of the present transaction. EF knew of no change at their time, or there is none now.</summary>
     public bool FollowStatements => AreUndecided && (_afterStatements > _written || (Count > _tried && !AreDoubtful && !HasUnsavedChanges));
 
     /// <summary>The id of a transaction that was begun elsewhere. The context does not learn how it ends.</summary>
@@ -70,7 +70,9 @@ internal sealed class Notes(DbContext db)
             _scope.IsUnsaved = true;
         }
         _rows.Add(row);
-        if (AreUndecided && _afterStatements <= _written && !HasUnsavedChanges)
+
+        // The caller may be in the middle of an edit. Detecting changes now could delete an entity that is between two parents.
+        if (AreUndecided && (_isUnaccepted || db.GetService<IStateManager>().ChangedCount == 0))
         {
             _afterStatements = Count;
         }

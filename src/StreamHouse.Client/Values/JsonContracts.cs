@@ -2,6 +2,7 @@ using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace StreamHouse.Client.Values;
@@ -44,7 +45,8 @@ internal static class JsonContracts
         foreach (JsonPropertyInfo member in type.Properties)
         {
             bool isReadable = !member.PropertyType.IsAbstract || member.PropertyType.IsAssignableTo(typeof(IEnumerable));
-            if (!isReadable || member is not { Get: not null, Set: null, AssociatedParameter: null, IsExtensionData: false })
+            bool isIgnored = (member.AttributeProvider as MemberInfo)?.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition == JsonIgnoreCondition.WhenReading;
+            if (!isReadable || isIgnored || member is not { Get: not null, Set: null, AssociatedParameter: null, IsExtensionData: false })
             {
                 continue;
             }

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -45,9 +46,13 @@ internal static class RequiredMembers
         {
             bool isDeclared = declared.Properties.Any(other => other.Name == member.Name && other.IsRequired);
             bool isAlwaysWritten = member is { Get: not null, ShouldSerialize: null, IsExtensionData: false };
-            member.IsRequired = isDeclared || (isAlwaysWritten && LacksDefault(member) && !HasInitializer(member, blank));
+            member.IsRequired = isDeclared || (isAlwaysWritten && LacksDefault(member) && !IsSetByItsClass(member) && !HasInitializer(member, blank));
         }
     }
+
+    // Its constructor gives it a value, perhaps from other members.
+    private static bool IsSetByItsClass(JsonPropertyInfo member) =>
+        member is { AssociatedParameter: null, AttributeProvider: PropertyInfo { SetMethod: null } or FieldInfo { IsInitOnly: true } };
 
     // Only an instance shows the initializers of its class.
     private static object? BlankOf(JsonTypeInfo type)

@@ -119,6 +119,19 @@ public sealed class UndoneWorkTests() : OutboxRig(new SqliteDatabase())
     }
 
     [Fact]
+    public async Task Publishing_in_the_middle_of_an_edit_makes_EF_detect_no_changes()
+    {
+        await PlaceAsync(1);
+        await using IDbContextTransaction transaction = await Db.Database.BeginTransactionAsync(Ct);
+        int detections = 0;
+        Db.ChangeTracker.DetectingAllChanges += (_, _) => detections++;
+
+        Db.Publish("orders", "ann", "moved");
+
+        detections.ShouldBe(0);
+    }
+
+    [Fact]
     public async Task A_savepoint_is_refused_if_a_record_may_belong_before_or_after_it()
     {
         await using IDbContextTransaction transaction = await Db.Database.BeginTransactionAsync(Ct);

@@ -42,6 +42,8 @@ public sealed class AdminPasswordTests
     {
         public int Port => port;
 
+        public override Task WriteLineAsync(ReadOnlyMemory<char> buffer, CancellationToken cancellationToken = default) => WriteLineAsync($"{buffer}");
+
         public override async Task WriteLineAsync(string? value)
         {
             using TcpClient client = new();

@@ -70,6 +70,13 @@ public sealed partial class StrictJsonTests
     }
 
     [Fact]
+    public void Members_that_their_class_computes_or_never_reads_are_not_required()
+    {
+        Read<Pair>(JsonRecordSerializer.Default, """{"a":2,"b":3}""").Sum.ShouldBe(5);
+        Read<Pair>(JsonRecordSerializer.Default, """{"a":2,"b":3,"isTrusted":true}""").IsTrusted.ShouldBeFalse();
+    }
+
+    [Fact]
     public void A_nullable_member_stays_required_if_it_says_so()
     {
         Should.Throw<JsonException>(() => Read<Signed>(JsonRecordSerializer.Default, "{}"));
@@ -139,6 +146,14 @@ public sealed partial class StrictJsonTests
         public int Count => Lines.Count;
 
         public void Pay(decimal sum) => Total += sum;
+    }
+
+    private sealed record Pair(int A, int B)
+    {
+        public int Sum { get; } = A + B;
+
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenReading)]
+        public bool IsTrusted { get; set; }
     }
 
     private sealed record Signed([property: JsonRequired] string? By, [property: JsonIgnore] int Cached);

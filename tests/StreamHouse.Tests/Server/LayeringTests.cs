@@ -15,15 +15,11 @@ public sealed partial class LayeringTests
     {
         ["Raft"] = ["Microsoft.CodeAnalysis.BannedApiAnalyzers"],
         ["Records"] = ["K4os.Compression.LZ4.Streams", "Snappier"],
-        ["Contracts"] = ["Microsoft.Extensions.Logging.Abstractions", "Microsoft.CodeAnalysis.BannedApiAnalyzers"],
-        ["Broker"] = ["Microsoft.Extensions.Logging.Abstractions", "Microsoft.CodeAnalysis.BannedApiAnalyzers"],
+        ["Contracts"] = ["Microsoft.CodeAnalysis.BannedApiAnalyzers"],
+        ["Broker"] = ["Microsoft.CodeAnalysis.BannedApiAnalyzers"],
         ["Kafka"] = [],
         ["Rpc"] = ["Google.Protobuf", "Grpc.Core.Api", "Grpc.Tools"],
-        ["Client"] =
-        [
-            "Grpc.Net.Client", "Microsoft.Extensions.DependencyInjection.Abstractions", "Microsoft.Extensions.Logging.Abstractions",
-            "Microsoft.Extensions.Options", "Microsoft.Extensions.Diagnostics.HealthChecks",
-        ],
+        ["Client"] = ["Grpc.Net.Client", "Microsoft.Extensions.Diagnostics.HealthChecks"],
     };
 
     public static TheoryData<string> Projects => [.. Directory.GetDirectories(Repository.PathOf("src")).Select(d => Path.GetFileName(d)!).Order()];

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
 using MessagePack;
@@ -23,19 +24,6 @@ internal sealed class MessagePackDecoder : IValueDecoder
         }
     }
 
-    private static void WriteExtension(ReadOnlySpan<byte> token, Utf8JsonWriter json)
-    {
-        MessagePackReader header = new(token);
-        if (header.ReadExtHeader().TypeCode == ReservedMessagePackExtensionTypeCode.DateTime)
-        {
-            json.WriteStringValue(new MessagePackReader(token).ReadTimestamp());
-        }
-        else
-        {
-            json.WriteBase64StringValue(token[(int)header.BytesConsumed..]);
-        }
-    }
-
     private static void Write(ref MessagePackReader reader, Utf8JsonWriter json)
     {
         switch (reader.NextMessagePackType)
@@ -58,13 +46,13 @@ internal sealed class MessagePackDecoder : IValueDecoder
                 }
                 json.WriteEndArray();
                 break;
-            case MessagePackType.Integer when reader.TryPeek(out byte code) && code == MessagePackCode.UInt64:
+            case MessagePackType.Integer when reader.NextCode == MessagePackCode.UInt64:
                 json.WriteNumberValue(reader.ReadUInt64());
                 break;
             case MessagePackType.Integer:
                 json.WriteNumberValue(reader.ReadInt64());
                 break;
-            case MessagePackType.Float when reader.TryPeek(out byte code) && code == MessagePackCode.Float32:
+            case MessagePackType.Float when reader.NextCode == MessagePackCode.Float32:
                 json.WriteFloating(reader.ReadSingle());
                 break;
             case MessagePackType.Float:
@@ -77,16 +65,18 @@ internal sealed class MessagePackDecoder : IValueDecoder
                 json.WriteStringValue(reader.ReadString());
                 break;
             case MessagePackType.Binary:
-                json.WriteBase64StringValue(reader.ReadBinary());
+                json.WriteBase64StringValue(reader.ReadBytes()!.Value.ToArray());
+                break;
+            case MessagePackType.Extension when reader.CreatePeekReader().ReadExtensionFormatHeader().TypeCode == -1:
+                json.WriteStringValue(reader.ReadDateTime());
                 break;
             case MessagePackType.Extension:
-                WriteExtension(reader.ReadRaw(), json);
-                break;
-            case MessagePackType.Nil when reader.TryReadNil():
-                json.WriteNullValue();
+                json.WriteBase64StringValue(reader.ReadExtensionFormat().Data.ToArray());
                 break;
             default:
-                throw new InvalidDataException("It has a byte that MessagePack does not use.");
+                reader.ReadNil();
+                json.WriteNullValue();
+                break;
         }
     }
 }
