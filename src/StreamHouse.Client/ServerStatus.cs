@@ -1,5 +1,3 @@
-using System.Text.Json.Serialization;
-
 namespace StreamHouse.Client;
 
 /// <summary>The state of a server.</summary>
@@ -73,20 +71,7 @@ public sealed record GroupUsage(int Groups, long Lag, string SlowestGroup, long 
 /// <param name="Protocol">grpc, http, or kafka- and the name of a Kafka listener.</param>
 /// <param name="Address">The address for clients.</param>
 /// <param name="Connections">Number of open connections, including the one of this request.</param>
-[method: JsonConstructor]
-public sealed record ListenerInfo(string Protocol, string Address, int Connections)
-{
-    /// <summary>Creates a listener without connections.</summary>
-    [Obsolete("Pass Connections too.")]
-    public ListenerInfo(string Protocol, string Address)
-        : this(Protocol, Address, 0)
-    {
-    }
-
-    /// <summary>Leaves out <see cref="Connections"/>.</summary>
-    [Obsolete("Take Connections too.")]
-    public void Deconstruct(out string Protocol, out string Address) => (Protocol, Address) = (this.Protocol, this.Address);
-}
+public sealed record ListenerInfo(string Protocol, string Address, int Connections);
 
 /// <summary>A setting of a running server.</summary>
 /// <param name="Name">Its key.</param>

@@ -1,5 +1,3 @@
-using System.Text.Json.Serialization;
-
 namespace StreamHouse.Client;
 
 /// <summary>A topic.</summary>
@@ -32,24 +30,9 @@ public sealed record ChildPartitionInfo(int Partition, int Parent, long? SplitOf
 /// <param name="EffectiveConfig">Every setting with its value, explicit or default.</param>
 /// <param name="UnusedConfig">Names of the settings that have no effect on this server. It stores them for programs made for Kafka.</param>
 /// <param name="Partitions">The partitions, by number.</param>
-[method: JsonConstructor]
 public sealed record TopicDetails(
     TopicInfo Topic, IReadOnlyDictionary<string, string> EffectiveConfig, IReadOnlyList<string> UnusedConfig,
-    IReadOnlyList<PartitionInfo> Partitions)
-{
-    /// <summary>Creates details in which every setting has an effect.</summary>
-    [Obsolete("Pass UnusedConfig too.")]
-    public TopicDetails(TopicInfo Topic, IReadOnlyDictionary<string, string> EffectiveConfig, IReadOnlyList<PartitionInfo> Partitions)
-        : this(Topic, EffectiveConfig, [], Partitions)
-    {
-    }
-
-    /// <summary>Leaves out <see cref="UnusedConfig"/>.</summary>
-    [Obsolete("Take UnusedConfig too.")]
-    public void Deconstruct(
-        out TopicInfo Topic, out IReadOnlyDictionary<string, string> EffectiveConfig, out IReadOnlyList<PartitionInfo> Partitions) =>
-        (Topic, EffectiveConfig, Partitions) = (this.Topic, this.EffectiveConfig, this.Partitions);
-}
+    IReadOnlyList<PartitionInfo> Partitions);
 
 /// <summary>The state of a partition.</summary>
 /// <param name="Partition">The partition's number.</param>
