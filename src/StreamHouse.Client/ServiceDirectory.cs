@@ -46,7 +46,7 @@ public sealed class ServiceDirectory
         DescribeGroupRequest request = new() { Group = ServiceFormat.GroupOf(service) };
         try
         {
-            DescribeGroupResponse group = await _caller.CallAsync(GroupService.Describe, request, ErrorIn, isRepeatable: true, ct).OffContext();
+            DescribeGroupResponse group = await _caller.CallAsync(GroupService.Describe, request, isRepeatable: true, ct).OffContext();
             IEnumerable<ServiceInstance> all = group.Members.Select(member => ServiceFormat.Read(service, member.Metadata)).OfType<ServiceInstance>();
             // A restarted instance has two members until the older session ends. The newer one counts.
             return [.. all.Reverse().DistinctBy(instance => instance.Address).OrderBy(instance => instance.Address, StringComparer.Ordinal)];
@@ -104,9 +104,4 @@ public sealed class ServiceDirectory
 
     internal ServiceRegistration Prepare(ServiceInstance instance, TimeSpan? sessionTimeout) =>
         new(_transport, instance, sessionTimeout ?? SessionDefault, _clock, _log);
-
-    // Servers before 0.6.0 hide all metadata during a rebalance. That must not look like a service without instances.
-    private static StreamHouseException? ErrorIn(DescribeGroupResponse group) =>
-        group is { State: GroupState.PreparingRebalance, Members.Count: > 0 } && group.Members.All(member => member.Metadata.IsEmpty)
-            ? new(StreamHouseErrorCode.RebalanceInProgress, "The instances of the service are changing. Try again.", isRetriable: true) : null;
 }

@@ -34,10 +34,7 @@ public sealed class TopicBrowser
             OnlyPaused = query.OnlyPaused,
         };
         SearchTopicsResponse found = await _caller.CallAsync(InspectionService.SearchTopics, request, isRepeatable: true, ct).OffContext();
-
-        // An older server ignores the filter, and says nothing about the cleanup.
-        bool isUnfiltered = query.OnlyPaused && found.Topics.Any(topic => topic.Cleanup is null);
-        return isUnfiltered ? new TopicMatches(0, []) : new TopicMatches(found.Total, [.. found.Topics.Select(InfoOf)]);
+        return new TopicMatches(found.Total, [.. found.Topics.Select(InfoOf)]);
     }
 
     /// <summary>Lists up to 1,000 partitions of a topic, from the number <paramref name="skip"/> on.</summary>

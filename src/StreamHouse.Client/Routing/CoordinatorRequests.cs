@@ -59,15 +59,8 @@ internal static class CoordinatorRequests
     private static async Task CompleteAsync<T>(
         RepeatedField<T> list, Func<T, string> nameOf, Func<Task<DescribeClusterResponse>> describe, Func<string, Task<RepeatedField<T>>> ask)
     {
-        List<Agent> servers;
-        try
-        {
-            servers = [.. (await describe().OffContext()).Agents.Where(a => a.State is Rpc.V1.AgentState.Running or Rpc.V1.AgentState.Draining)];
-        }
-        catch (StreamHouseException e) when (e.Code == StreamHouseErrorCode.Protocol)
-        {
-            return; // a server from before clusters
-        }
+        DescribeClusterResponse cluster = await describe().OffContext();
+        List<Agent> servers = [.. cluster.Agents.Where(a => a.State is Rpc.V1.AgentState.Running or Rpc.V1.AgentState.Draining)];
         if (servers.Count < 2)
         {
             return;
