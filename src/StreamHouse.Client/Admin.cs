@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using StreamHouse.Client.Administration;
 using StreamHouse.Client.Async;
-using StreamHouse.Client.Transport;
 using StreamHouse.Rpc.V1;
 
 namespace StreamHouse.Client;
@@ -86,7 +85,7 @@ public sealed class Admin : IAdmin
             request.Partitions.Add(new DeleteRecordsRequest.Types.Partition { Partition_ = partition, BeforeOffset = offset });
         }
         DeleteRecordsResponse response = await AboutAsync(
-            topic, _caller.CallAsync(AdminService.DeleteRecords, request, ErrorIn, isRepeatable: true, ct)).OffContext();
+            topic, _caller.CallAsync(AdminService.DeleteRecords, request, isRepeatable: true, ct)).OffContext();
         return response.Partitions.ToDictionary(partition => partition.Partition_, partition => partition.LogStartOffset);
     }
 
@@ -326,7 +325,7 @@ public sealed class Admin : IAdmin
         };
         request.Partitions.Add(partitions ?? []);
         ListOffsetsResponse answer =
-            await AboutAsync(topic, _caller.CallAsync(AdminService.ListOffsets, request, ErrorIn, isRepeatable: true, ct)).OffContext();
+            await AboutAsync(topic, _caller.CallAsync(AdminService.ListOffsets, request, isRepeatable: true, ct)).OffContext();
         return (answer, Conversions.ToReached(answer.Consistency, offset.Consistency));
     }
 
@@ -356,21 +355,6 @@ public sealed class Admin : IAdmin
 
     // In the requests, 0 means the server's default or no change. A caller that passes 0 wants neither.
     private static void ThrowIfNoPartitions(int? partitions) => ArgumentOutOfRangeException.ThrowIfLessThan(partitions ?? 1, 1, nameof(partitions));
-
-    private static StreamHouseException? ErrorIn(DeleteRecordsResponse response) =>
-        response.Partitions.FirstOrDefault(partition => partition.Error is not null) is { } failed ? ErrorMapping.ToException(failed.Error) : null;
-
-    private static StreamHouseException? ErrorIn(ListOffsetsResponse answer)
-    {
-        foreach (PartitionOffset partition in answer.Offsets)
-        {
-            if (partition.Error is { } error)
-            {
-                return ErrorMapping.ToException(error);
-            }
-        }
-        return null;
-    }
 
     /// <summary>Asks whether the server accepts records. Unlike <see cref="GetStatusAsync"/>, it needs no right.</summary>
     internal async Task<bool> IsServerReadyAsync(CancellationToken ct) =>

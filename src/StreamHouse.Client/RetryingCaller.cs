@@ -3,6 +3,7 @@ using Grpc.Core;
 using StreamHouse.Client.Administration;
 using StreamHouse.Client.Async;
 using StreamHouse.Client.Retries;
+using StreamHouse.Client.Routing;
 using StreamHouse.Client.Transport;
 
 namespace StreamHouse.Client;
@@ -10,27 +11,14 @@ namespace StreamHouse.Client;
 /// <summary>Calls the server, and retries retriable failures with backoff until the timeout.</summary>
 internal sealed class RetryingCaller(IClientTransport transport, RetryOptions options, TimeSpan timeout, TimeProvider clock, Random random)
 {
-    /// <summary>Calls a method.</summary>
+    /// <summary>Calls a method. An error of a partition in the response counts as a failure of the call.</summary>
     /// <param name="method">The method.</param>
     /// <param name="request">Its request.</param>
-    /// <param name="isRepeatable">Whether calling again is harmless if the outcome of the last call is unknown.</param>
-    /// <param name="ct">Cancels the call and the waits.</param>
-    /// <exception cref="StreamHouseException">The call failed permanently or timed out.</exception>
-    public Task<TResponse> CallAsync<TRequest, TResponse>(
-        Method<TRequest, TResponse> method, TRequest request, bool isRepeatable, CancellationToken ct)
-        where TRequest : class, IMessage<TRequest>, new()
-        where TResponse : class, IMessage<TResponse>, new() => CallAsync(method, request, static _ => null, isRepeatable, ct);
-
-    /// <summary>Calls a method whose response may contain an error.</summary>
-    /// <param name="method">The method.</param>
-    /// <param name="request">Its request.</param>
-    /// <param name="errorIn">Returns the error in a response, or null. An error counts as a failure of the call.</param>
     /// <param name="isRepeatable">Whether calling again is harmless if the outcome of the last call is unknown.</param>
     /// <param name="ct">Cancels the call and the waits.</param>
     /// <exception cref="StreamHouseException">The call failed permanently or timed out.</exception>
     public async Task<TResponse> CallAsync<TRequest, TResponse>(
-        Method<TRequest, TResponse> method, TRequest request, Func<TResponse, StreamHouseException?> errorIn, bool isRepeatable,
-        CancellationToken ct)
+        Method<TRequest, TResponse> method, TRequest request, bool isRepeatable, CancellationToken ct)
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new()
     {
@@ -45,7 +33,7 @@ internal sealed class RetryingCaller(IClientTransport transport, RetryOptions op
             {
                 TimeSpan limit = remaining > TimeSpan.Zero ? remaining : TimeSpan.FromMilliseconds(1);
                 TResponse answer = await transport.CallAsync(method, request, limit, ct).OffContext();
-                return errorIn(answer) is { } error ? throw error : answer;
+                return PartitionRequests.ErrorsIn(answer).FirstOrDefault() is { } error ? throw ErrorMapping.ToException(error) : answer;
             }
             catch (StreamHouseException e) when (e.IsRetriable && (isRepeatable || !e.IsOutcomeUnknown))
             {

@@ -369,16 +369,9 @@ internal sealed partial class TopicProducer(ProducerCore core, string name)
     private async Task<int> RefreshAsync(TimeSpan timeout, bool isRerouting = false)
     {
         int refreshes = Volatile.Read(ref _refreshes);
-        GetTopicResponse answer;
-        try
-        {
-            answer = await core.Transport.CallAsync(AdminService.GetTopic, new GetTopicRequest { Topic = Name }, timeout, core.Closing).OffContext();
-        }
-        catch (StreamHouseException e)
-        {
-            e.About(Name);
-            throw;
-        }
+        GetTopicRequest request = new() { Topic = Name };
+        GetTopicResponse answer =
+            await Admin.AboutAsync(Name, core.Transport.CallAsync(AdminService.GetTopic, request, timeout, core.Closing)).OffContext();
         ProducerIdentity identity = await core.FirstIdentityAsync().OffContext();
         int count = answer.Topic.Partitions;
         var layout = SplitLayout.Of(answer);

@@ -17,21 +17,12 @@ internal static class QueueLosses
     private const string DelayMaxName = "streamhouse.delay.max.ms";
     private const int NamedMax = 10;
 
-    private static readonly TimeSpan ListTimeMax = TimeSpan.FromSeconds(5);
-
     /// <summary>Lists all queues. Returns none if the server cannot tell, because a topic must be deletable then too.</summary>
     public static async Task<IReadOnlyList<QueueInfo>> ListAsync(StreamHouseClient client, CancellationToken ct)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(ListTimeMax);
-        try
-        {
-            return await client.Queues.ListAsync(ct: limit.Token).OffContext();
-        }
-        catch (Exception e) when (e is StreamHouseException or OperationCanceledException && !ct.IsCancellationRequested)
-        {
-            return [];
-        }
+        IReadOnlyList<QueueInfo> queues = await RecoveryAdmin.TryListAsync(limit => client.Queues.ListAsync(ct: limit), ct).OffContext();
+        ct.ThrowIfCancellationRequested();
+        return queues;
     }
 
     /// <summary>Returns a sentence for each queue that loses records with a topic.</summary>
