@@ -31,7 +31,7 @@ public sealed class Admin : IAdmin
         {
             request.ReplicationFactor = factor;
         }
-        Conversions.Copy(topic.Config, request.Configs);
+        request.Configs.Add(topic.Config.ToDictionary());
         CreateTopicResponse created =
             await AboutAsync(topic.Name, _caller.CallAsync(AdminService.CreateTopic, request, isRepeatable: false, ct)).OffContext();
         return Conversions.ToTopic(created.Topic);
@@ -64,7 +64,7 @@ public sealed class Admin : IAdmin
         ArgumentNullException.ThrowIfNull(changes);
         ThrowIfNoPartitions(changes.Partitions);
         AlterTopicRequest request = new() { Topic = topic, Partitions = changes.Partitions ?? 0 };
-        Conversions.Copy(changes.SetConfig, request.SetConfigs);
+        request.SetConfigs.Add(changes.SetConfig.ToDictionary());
         request.ResetConfigs.Add(changes.ResetConfig);
         return Conversions.ToTopic(
             (await AboutAsync(topic, _caller.CallAsync(AdminService.AlterTopic, request, isRepeatable: true, ct)).OffContext()).Topic);
@@ -94,12 +94,7 @@ public sealed class Admin : IAdmin
         string topic, OffsetSpec offset, IReadOnlyCollection<int>? partitions = null, CancellationToken ct = default)
     {
         (ListOffsetsResponse answer, ReadConsistency level) = await AskOffsetsAsync(topic, offset, partitions, ct).OffContext();
-        List<OffsetInfo> found = new(answer.Offsets.Count);
-        foreach (PartitionOffset partition in answer.Offsets)
-        {
-            found.Add(new OffsetInfo(partition.Partition, partition.Offset, partition.TimestampMs, partition.LeaderEpoch) { Consistency = level });
-        }
-        return found;
+        return [.. answer.Offsets.Select(p => new OffsetInfo(p.Partition, p.Offset, p.TimestampMs, p.LeaderEpoch) { Consistency = level })];
     }
 
     /// <inheritdoc/>
@@ -114,15 +109,7 @@ public sealed class Admin : IAdmin
     {
         FetchGroupOffsetsRequest request = new() { Group = group, Topic = topic ?? "" };
         FetchGroupOffsetsResponse answer = await _caller.CallAsync(AdminService.FetchGroupOffsets, request, isRepeatable: true, ct).OffContext();
-        List<GroupOffset> committed = new(answer.Offsets.Count);
-        foreach (StreamHouse.Rpc.V1.GroupOffset offset in answer.Offsets)
-        {
-            if (offset.Offset >= 0)
-            {
-                committed.Add(Conversions.FromMessage(offset));
-            }
-        }
-        return committed;
+        return [.. answer.Offsets.Where(offset => offset.Offset >= 0).Select(Conversions.FromMessage)];
     }
 
     /// <inheritdoc/>

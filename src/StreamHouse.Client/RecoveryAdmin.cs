@@ -1,5 +1,6 @@
 using StreamHouse.Client.Async;
 using StreamHouse.Rpc.V1;
+using static StreamHouse.Client.Administration.Conversions;
 
 namespace StreamHouse.Client;
 
@@ -21,7 +22,7 @@ public sealed class RecoveryAdmin
         ListCheckpointsResponse list =
             await Caller.CallAsync(RecoveryService.ListCheckpoints, new ListCheckpointsRequest(), isRepeatable: true, ct).OffContext();
         return new(
-            [.. list.Checkpoints.Select(InfoOf)], TimeSpan.FromMilliseconds(list.WindowMs), list.HasBackupAtMs ? TimeOf(list.BackupAtMs) : null,
+            [.. list.Checkpoints.Select(InfoOf)], TimeSpan.FromMilliseconds(list.WindowMs), list.HasBackupAtMs ? ToTime(list.BackupAtMs) : null,
             list.Problem.Length > 0 ? list.Problem : null);
     }
 
@@ -61,7 +62,7 @@ public sealed class RecoveryAdmin
     {
         ListDeletedTopicsResponse list =
             await Caller.CallAsync(RecoveryService.ListDeletedTopics, new ListDeletedTopicsRequest(), isRepeatable: true, ct).OffContext();
-        return [.. list.Topics.Select(t => new DeletedTopicInfo(Guid.Parse(t.Id), t.Name, TimeOf(t.DeletedAtMs), TimeOf(t.DeletedAtMs + list.WindowMs)))];
+        return [.. list.Topics.Select(t => new DeletedTopicInfo(Guid.Parse(t.Id), t.Name, ToTime(t.DeletedAtMs), ToTime(t.DeletedAtMs + list.WindowMs)))];
     }
 
     /// <summary>Names the other topics that descend from the same original. They keep their records if this one is deleted.</summary>
@@ -83,9 +84,7 @@ public sealed class RecoveryAdmin
         }
     }
 
-    private static DateTimeOffset TimeOf(long ms) => DateTimeOffset.FromUnixTimeMilliseconds(ms);
-
-    private static CheckpointInfo InfoOf(MetadataCheckpoint found) => new(found.Name, TimeOf(found.TakenAtMs), found.Rows, found.Bytes);
+    private static CheckpointInfo InfoOf(MetadataCheckpoint found) => new(found.Name, ToTime(found.TakenAtMs), found.Rows, found.Bytes);
 
     private async Task<BranchInfo> SendAsync(BranchTopicRequest request, DateTimeOffset? at, CancellationToken ct)
     {

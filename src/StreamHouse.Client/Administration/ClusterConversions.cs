@@ -1,5 +1,6 @@
 using StreamHouse.Client.Transport;
 using StreamHouse.Rpc.V1;
+using static StreamHouse.Client.Administration.Conversions;
 
 namespace StreamHouse.Client.Administration;
 
@@ -53,7 +54,7 @@ internal static class ClusterConversions
         replica.Agent, replica.NodeId, replica.Zone, Enum.IsDefined(replica.Role) ? (PartitionRole)replica.Role : PartitionRole.Unknown,
         replica.InSync, replica.HasLag ? replica.Lag : null, replica.Adding, replica.Removing);
 
-    private static AgentInfo ToAgent(Agent agent) => new(agent.Id, agent.NodeId, ToState(agent.State), agent.Partitions)
+    private static AgentInfo ToAgent(Agent agent) => new(agent.Id, agent.NodeId, Known((AgentState)agent.State), agent.Partitions)
     {
         Reason = NullIfEmpty(agent.Reason),
         Fault = NullIfEmpty(agent.Fault),
@@ -67,17 +68,4 @@ internal static class ClusterConversions
         Addresses = agent.Addresses,
         Led = [.. agent.Led.Select(ToPartition)],
     };
-
-    private static AgentState ToState(Rpc.V1.AgentState state) => state switch
-    {
-        Rpc.V1.AgentState.Running => AgentState.Running,
-        Rpc.V1.AgentState.Draining => AgentState.Draining,
-        Rpc.V1.AgentState.Expired => AgentState.Expired,
-        Rpc.V1.AgentState.Unreachable => AgentState.Unreachable,
-        _ => AgentState.Unknown,
-    };
-
-    private static TopicPartition ToPartition(PartitionName partition) => new(partition.Topic, partition.Partition);
-
-    private static string? NullIfEmpty(string text) => text.Length > 0 ? text : null;
 }

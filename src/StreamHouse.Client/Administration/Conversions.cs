@@ -48,13 +48,7 @@ internal static class Conversions
         ToGuid(topic.Id),
         topic.Name,
         topic.Partitions,
-        topic.Durability switch
-        {
-            TopicDurability.Local => RecordDurability.Local,
-            TopicDurability.Quorum => RecordDurability.Quorum,
-            TopicDurability.Object => RecordDurability.Object,
-            _ => RecordDurability.Eventual,
-        },
+        Known((RecordDurability)topic.Durability),
         new Dictionary<string, string>(topic.Configs),
         DateTimeOffset.FromUnixTimeMilliseconds(topic.CreatedMs))
     {
@@ -62,19 +56,15 @@ internal static class Conversions
         ReplicationFactor = topic.HasReplicationFactor ? topic.ReplicationFactor : null,
     };
 
-    public static TopicDetails ToDetails(GetTopicResponse answer)
+    public static TopicDetails ToDetails(GetTopicResponse answer) => new(
+        ToTopic(answer.Topic), new Dictionary<string, string>(answer.EffectiveConfigs), [.. answer.UnusedConfigs],
+        [.. answer.Partitions.Select(ToInfo)]);
+
+    private static PartitionInfo ToInfo(PartitionState state) => new(
+        state.Partition, state.LeaderEpoch, state.LogStartOffset, state.TieredEndOffset, state.HighWatermark, state.LogEndOffset, state.Leader)
     {
-        List<PartitionInfo> partitions = new(answer.Partitions.Count);
-        foreach (PartitionState state in answer.Partitions)
-        {
-            PartitionInfo partition = new(
-                state.Partition, state.LeaderEpoch, state.LogStartOffset, state.TieredEndOffset, state.HighWatermark, state.LogEndOffset,
-                state.Leader);
-            partitions.Add(state.LeaderName.Length == 0 ? partition : partition with { LeaderName = state.LeaderName });
-        }
-        return new TopicDetails(
-            ToTopic(answer.Topic), new Dictionary<string, string>(answer.EffectiveConfigs), [.. answer.UnusedConfigs], partitions);
-    }
+        LeaderName = NullIfEmpty(state.LeaderName) ?? state.Leader,
+    };
 
     public static StreamHouse.Rpc.V1.GroupOffset ToMessage(GroupOffset offset) => new()
     {
@@ -110,18 +100,14 @@ internal static class Conversions
 
     public static ServerStatus ToStatus(GetStatusResponse status)
     {
-        List<ListenerInfo> listeners = new(status.Listeners.Count);
-        foreach (Listener listener in status.Listeners)
-        {
-            listeners.Add(new ListenerInfo(listener.Protocol, listener.Address, listener.Connections));
-        }
+        List<ListenerInfo> listeners = [.. status.Listeners.Select(l => new ListenerInfo(l.Protocol, l.Address, l.Connections))];
         return new ServerStatus(
             ToGuid(status.ClusterId), status.Version, status.NodeId, TimeSpan.FromMilliseconds(status.UptimeMs), status.Mode, status.Topics,
             status.Partitions, status.NodeLogBytes, status.TailBytes, status.DataDir, status.ObjectStore, listeners)
         {
-            Name = status.Name.Length > 0 ? status.Name : null,
-            Kind = status.Kind.Length > 0 ? status.Kind : null,
-            Fault = status.Fault.Length > 0 ? status.Fault : null,
+            Name = NullIfEmpty(status.Name),
+            Kind = NullIfEmpty(status.Kind),
+            Fault = NullIfEmpty(status.Fault),
             Warnings = status.Warnings,
             IsReady = !status.IsUnavailable,
             Objects = status.Objects is not { } objects ? null : new ObjectUsage(objects.Objects, objects.Bytes)
@@ -134,13 +120,15 @@ internal static class Conversions
         };
     }
 
-    public static void Copy(IReadOnlyDictionary<string, string> from, IDictionary<string, string> to)
-    {
-        foreach ((string key, string value) in from)
-        {
-            to.Add(key, value);
-        }
-    }
+    /// <summary>Returns a value that was cast from a message's enum with the same numbers. An unknown one becomes the default.</summary>
+    public static T Known<T>(T value)
+        where T : struct, Enum => Enum.IsDefined(value) ? value : default;
+
+    public static string? NullIfEmpty(string text) => text.Length > 0 ? text : null;
+
+    public static DateTimeOffset ToTime(long ms) => DateTimeOffset.FromUnixTimeMilliseconds(ms);
+
+    public static TopicPartition ToPartition(PartitionName name) => new(name.Topic, name.Partition);
 
     public static Guid ToGuid(ByteString bytes) => bytes.Length == 16 ? new Guid(bytes.Span, bigEndian: true) : Guid.Empty;
 }

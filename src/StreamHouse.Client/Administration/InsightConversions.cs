@@ -1,4 +1,5 @@
 using StreamHouse.Rpc.V1;
+using static StreamHouse.Client.Administration.Conversions;
 
 namespace StreamHouse.Client.Administration;
 
@@ -42,16 +43,7 @@ internal static class InsightConversions
                 [.. e.Examples.Select(ToPartition)])),
         ]);
 
-    private static T Known<T>(T value)
-        where T : struct, Enum => Enum.IsDefined(value) ? value : default;
-
-    private static string? NullIfEmpty(string text) => text.Length > 0 ? text : null;
-
-    private static DateTimeOffset ToTime(long ms) => DateTimeOffset.FromUnixTimeMilliseconds(ms);
-
     private static TimeSpan ToSpan(double ms) => TimeSpan.FromTicks((long)Math.Round(ms * TimeSpan.TicksPerMillisecond));
-
-    private static TopicPartition ToPartition(PartitionName name) => new(name.Topic, name.Partition);
 
     private static AppendStepTimes ToTimes(AppendTimes ms) =>
         new(ToSpan(ms.Queue), ToSpan(ms.LogSync), ToSpan(ms.Upload), ToSpan(ms.Commit), ToSpan(ms.Answer));

@@ -1,4 +1,5 @@
 using StreamHouse.Rpc.V1;
+using static StreamHouse.Client.Administration.Conversions;
 
 namespace StreamHouse.Client.Administration;
 
@@ -9,11 +10,11 @@ internal static class LoadConversions
         loads.HotBytesPerSecond,
         [
             .. loads.Agents.Select(
-                a => new AgentLoadInfo(a.Agent, a.BytesPerSecond, a.FollowedBytesPerSecond, a.WeightedBytesPerSecond, TimeOf(a.ReportedMs))),
+                a => new AgentLoadInfo(a.Agent, a.BytesPerSecond, a.FollowedBytesPerSecond, a.WeightedBytesPerSecond, ToTime(a.ReportedMs))),
         ],
         [
             .. loads.Partitions.Select(p => new PartitionLoadInfo(
-                new TopicPartition(p.Topic, p.Partition), p.Agent, p.BytesPerSecond, p.HasHotSinceMs ? TimeOf(p.HotSinceMs) : null,
+                new TopicPartition(p.Topic, p.Partition), p.Agent, p.BytesPerSecond, p.HasHotSinceMs ? ToTime(p.HotSinceMs) : null,
                 p.HasLargestKeyShare ? p.LargestKeyShare : null)),
         ]);
 
@@ -22,7 +23,5 @@ internal static class LoadConversions
 
     private static BalanceStepInfo ToInfo(BalanceStep step) => new(
         (BalanceStepKind)step.Action, new TopicPartition(step.Topic, step.Partition), step.FromAgent, step.ToAgent.Length > 0 ? step.ToAgent : null,
-        step.BytesPerSecond, step.Reason, step.HasMadeMs ? TimeOf(step.MadeMs) : null);
-
-    private static DateTimeOffset TimeOf(long ms) => DateTimeOffset.FromUnixTimeMilliseconds(ms);
+        step.BytesPerSecond, step.Reason, step.HasMadeMs ? ToTime(step.MadeMs) : null);
 }

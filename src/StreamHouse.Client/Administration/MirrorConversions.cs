@@ -1,4 +1,5 @@
 using StreamHouse.Rpc.V1;
+using static StreamHouse.Client.Administration.Conversions;
 
 namespace StreamHouse.Client.Administration;
 
@@ -12,7 +13,7 @@ internal static class MirrorConversions
             Link = link,
             Acls = options.CopiesAcls,
             BytesPerSecond = options.BytesPerSecond,
-            Durability = Conversions.ToDurability(options.Durability),
+            Durability = ToDurability(options.Durability),
         };
         if (options.Source is { } source)
         {
@@ -70,6 +71,4 @@ internal static class MirrorConversions
     private static MirrorPartitionInfo ToInfo(CopiedPartition p) => new(
         p.Partition, (MirroringState)p.State, p.Offset, p.HasSourceOffset ? p.SourceOffset : null, p.LagOffsets, TimeSpan.FromSeconds(p.LagSeconds),
         p.StrayOffsets, NullIfEmpty(p.Problem));
-
-    private static string? NullIfEmpty(string text) => text.Length > 0 ? text : null;
 }

@@ -1,4 +1,5 @@
 using StreamHouse.Rpc.V1;
+using static StreamHouse.Client.Administration.Conversions;
 
 namespace StreamHouse.Client.Administration;
 
@@ -97,6 +98,4 @@ internal static class SchemaConversions
     private static Guid GuidOf(RegisteredSchema schema) => Guid.TryParse(schema.Guid, out Guid guid) ? guid : Guid.Empty;
 
     private static int? NullIfZero(int number) => number != 0 ? number : null;
-
-    private static string? NullIfEmpty(string text) => text.Length > 0 ? text : null;
 }

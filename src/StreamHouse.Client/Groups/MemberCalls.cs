@@ -78,10 +78,7 @@ internal sealed class MemberCalls(IClientTransport transport, string group, Grou
     public Task<CommitOffsetsResponse> CommitAsync(MemberIdentity member, List<OffsetToCommit> offsets, TimeSpan timeout, CancellationToken ct)
     {
         CommitOffsetsRequest request = new() { Group = group, Member = ToMessage(member) };
-        foreach (OffsetToCommit offset in offsets)
-        {
-            request.Offsets.Add(offset.ToMessage());
-        }
+        request.Offsets.Add(offsets.Select(offset => offset.ToMessage()));
         return transport.CallAsync(GroupService.Commit, request, timeout, ct);
     }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using StreamHouse.Client.Administration;
 using StreamHouse.Client.Diagnostics;
 using StreamHouse.Client.Transport;
 using StreamHouse.Records;
@@ -145,6 +146,7 @@ internal sealed class ProducerBatch : IDisposable
         {
             ClientSpans.EndSend(span, partition, outcome.BaseOffset < 0 ? -1 : outcome.BaseOffset + index, outcome.Error);
         }
+        RecordDurability durability = DurabilityOf(outcome.Durability);
         foreach (Waiting record in _waiting)
         {
             if (outcome.Error is { } error)
@@ -154,7 +156,7 @@ internal sealed class ProducerBatch : IDisposable
             }
             long offset = outcome.BaseOffset < 0 ? -1 : outcome.BaseOffset + record.Index;
             long timestamp = outcome.TimestampMs >= 0 ? outcome.TimestampMs : record.Completion.TimestampMs;
-            record.Completion.Complete(new RecordMetadata(partition, offset, timestamp, DurabilityOf(outcome.Durability)));
+            record.Completion.Complete(new RecordMetadata(partition, offset, timestamp, durability));
         }
     }
 
@@ -179,13 +181,7 @@ internal sealed class ProducerBatch : IDisposable
 
     public void Dispose() => _builder.Dispose();
 
-    public static RecordDurability DurabilityOf(DurabilityReached durability) => durability switch
-    {
-        DurabilityReached.LocalFsync => RecordDurability.Local,
-        DurabilityReached.Quorum => RecordDurability.Quorum,
-        DurabilityReached.Object => RecordDurability.Object,
-        _ => RecordDurability.Eventual,
-    };
+    public static RecordDurability DurabilityOf(DurabilityReached durability) => Conversions.Known((RecordDurability)durability);
 
     private readonly record struct Waiting(int Index, RecordCompletion Completion);
 }
