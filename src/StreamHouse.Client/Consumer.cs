@@ -145,15 +145,15 @@ public sealed class Consumer : IConsumer, IDisposable
         }
 
         // One commit at a time. Otherwise the server could store the older positions last.
-        await _committing.EnterAsync(ct).OffContext();
-        try
+        using AsyncLock.Scope turn = await _committing.EnterScopeAsync(ct).OffContext();
+        List<OffsetToCommit> offsets = [];
+        _readers.Uncommitted(doneOnly: false, offsets);
+        if (offsets.Count == 0)
         {
-            await CommitAssignedAsync(group, ct).OffContext();
+            return;
         }
-        finally
-        {
-            _committing.Exit();
-        }
+        await _admin.CommitAsync(group, offsets.Select(offset => offset.ToMessage()), ct).OffContext();
+        offsets.ForEach(offset => offset.OnCommitted(offset.Offset));
     }
 
     /// <inheritdoc/>
@@ -181,7 +181,7 @@ public sealed class Consumer : IConsumer, IDisposable
                 bool isInHand = false;
                 try
                 {
-                    await _hand.EnterAsync(ct).OffContext();
+                    await _hand.Lock.EnterAsync(ct).OffContext();
                     isInHand = true;
                     if (cursors.TryAdvance(item.Cursor!, item.Version, item.Delivery!.NextOffset))
                     {
@@ -197,7 +197,7 @@ public sealed class Consumer : IConsumer, IDisposable
                 {
                     if (isInHand)
                     {
-                        _hand.Exit();
+                        _hand.Lock.Exit();
                     }
                     item.Delivery!.Dispose();
                     _queue.Release(item);
@@ -225,7 +225,7 @@ public sealed class Consumer : IConsumer, IDisposable
             {
                 while (_unread.TryPeek(out ConsumedRecord? record))
                 {
-                    await _hand.EnterAsync(cancellationToken).OffContext();
+                    await _hand.Lock.EnterAsync(cancellationToken).OffContext();
                     try
                     {
                         Prefetched of = _unreadOf!;
@@ -247,7 +247,7 @@ public sealed class Consumer : IConsumer, IDisposable
                     }
                     finally
                     {
-                        _hand.Exit();
+                        _hand.Lock.Exit();
                     }
                 }
                 await FillUnreadAsync(cancellationToken).OffContext();
@@ -314,21 +314,6 @@ public sealed class Consumer : IConsumer, IDisposable
             onCommitted.Add(() => offset.OnCommitted(offset.Offset));
         }
         return request;
-    }
-
-    private async Task CommitAssignedAsync(string group, CancellationToken ct)
-    {
-        List<OffsetToCommit> offsets = [];
-        _readers.Uncommitted(doneOnly: false, offsets);
-        if (offsets.Count == 0)
-        {
-            return;
-        }
-        await _admin.CommitAsync(group, offsets.Select(offset => offset.ToMessage()), ct).OffContext();
-        foreach (OffsetToCommit offset in offsets)
-        {
-            offset.OnCommitted(offset.Offset);
-        }
     }
 
     private async Task FillUnreadAsync(CancellationToken ct)

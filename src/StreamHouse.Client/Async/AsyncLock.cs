@@ -41,6 +41,13 @@ internal sealed class AsyncLock
         return new ValueTask(WaitAsync(turn, ct));
     }
 
+    /// <summary>Like <see cref="EnterAsync"/>. Disposing of the result releases the lock.</summary>
+    public async ValueTask<Scope> EnterScopeAsync(CancellationToken ct)
+    {
+        await EnterAsync(ct).OffContext();
+        return new Scope(this);
+    }
+
     /// <summary>Releases the lock to the next waiter.</summary>
     public void Exit()
     {
@@ -76,5 +83,10 @@ internal sealed class AsyncLock
             Exit();
             throw;
         }
+    }
+
+    public readonly struct Scope(AsyncLock held) : IDisposable
+    {
+        public void Dispose() => held.Exit();
     }
 }

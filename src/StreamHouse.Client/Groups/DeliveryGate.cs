@@ -8,7 +8,6 @@ namespace StreamHouse.Client.Groups;
 /// </summary>
 internal sealed class DeliveryGate
 {
-    private readonly AsyncLock _hand = new();
     private readonly Lock _gate = new();
     private TaskCompletionSource? _asked;
     private long _handed;
@@ -20,14 +19,8 @@ internal sealed class DeliveryGate
     /// <summary>Whether the user waits for records.</summary>
     public bool IsAsking => Volatile.Read(ref _isAsking);
 
-    /// <summary>Locks the gate: the user gets no record until <see cref="Exit"/>.</summary>
-    public ValueTask EnterAsync(CancellationToken ct) => _hand.EnterAsync(ct);
-
-    /// <summary>Locks the gate if the user is not processing a record.</summary>
-    public bool TryEnter() => _hand.TryEnter();
-
-    /// <summary>Unlocks the gate.</summary>
-    public void Exit() => _hand.Exit();
+    /// <summary>Held while the user processes a record, and while the membership must keep records from the user.</summary>
+    public AsyncLock Lock { get; } = new();
 
     /// <summary>Counts a record or batch that is about to be returned.</summary>
     public void OnHanded() => Interlocked.Increment(ref _handed);

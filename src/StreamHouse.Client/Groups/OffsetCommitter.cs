@@ -70,43 +70,36 @@ internal sealed class OffsetCommitter(
     /// <exception cref="StreamHouseException">At least one partition was not committed.</exception>
     public async Task CommitAsync(bool doneOnly, IReadOnlyCollection<TopicPartition>? only, TimeSpan timeout, CancellationToken ct)
     {
-        await _turn.EnterAsync(ct).OffContext();
-        try
+        using AsyncLock.Scope turn = await _turn.EnterScopeAsync(ct).OffContext();
+        Backoff backoff = new(retry, random);
+        long startedAt = clock.GetTimestamp();
+        while (true)
         {
-            Backoff backoff = new(retry, random);
-            long startedAt = clock.GetTimestamp();
-            while (true)
+            List<OffsetToCommit> offsets = [];
+            owner.Uncommitted(doneOnly, offsets);
+            offsets.RemoveAll(offset => only?.Contains(offset.Partition) == false);
+            if (offsets.Count == 0)
             {
-                List<OffsetToCommit> offsets = [];
-                owner.Uncommitted(doneOnly, offsets);
-                offsets.RemoveAll(offset => only?.Contains(offset.Partition) == false);
-                if (offsets.Count == 0)
-                {
-                    return;
-                }
-                MemberIdentity member = RequireMember();
-                TimeSpan delay;
-                try
-                {
-                    TimeSpan remaining = timeout - clock.GetElapsedTime(startedAt);
-                    Note(offsets, await calls.CommitAsync(
-                        member, offsets, remaining > TimeSpan.Zero ? remaining : TimeSpan.FromMilliseconds(1), ct).OffContext());
-                    return;
-                }
-                catch (StreamHouseException e) when (MayTryAgain(e, member))
-                {
-                    delay = backoff.Next();
-                    if (clock.GetElapsedTime(startedAt) + delay >= timeout)
-                    {
-                        throw;
-                    }
-                }
-                await Task.Delay(delay, clock, ct).OffContext();
+                return;
             }
-        }
-        finally
-        {
-            _turn.Exit();
+            MemberIdentity member = RequireMember();
+            TimeSpan delay;
+            try
+            {
+                TimeSpan remaining = timeout - clock.GetElapsedTime(startedAt);
+                Note(offsets, await calls.CommitAsync(
+                    member, offsets, remaining > TimeSpan.Zero ? remaining : TimeSpan.FromMilliseconds(1), ct).OffContext());
+                return;
+            }
+            catch (StreamHouseException e) when (MayTryAgain(e, member))
+            {
+                delay = backoff.Next();
+                if (clock.GetElapsedTime(startedAt) + delay >= timeout)
+                {
+                    throw;
+                }
+            }
+            await Task.Delay(delay, clock, ct).OffContext();
         }
     }
 

@@ -22,16 +22,9 @@ internal sealed class PartitionHandover(
     /// <summary>Starts reading partitions.</summary>
     public async Task TakeAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken ct)
     {
-        await gate.EnterAsync(ct).OffContext();
-        try
-        {
-            owner.Add(partitions);
-            await TellAsync(static (listener, given, token) => listener.AssignedAsync(given, token), partitions, ct).OffContext();
-        }
-        finally
-        {
-            gate.Exit();
-        }
+        using AsyncLock.Scope turn = await gate.Lock.EnterScopeAsync(ct).OffContext();
+        owner.Add(partitions);
+        await TellAsync(static (listener, given, token) => listener.AssignedAsync(given, token), partitions, ct).OffContext();
     }
 
     /// <summary>Releases partitions.</summary>
@@ -42,15 +35,8 @@ internal sealed class PartitionHandover(
     public async Task GiveUpAsync(IReadOnlyList<TopicPartition> partitions, Func<bool> isLost, CancellationToken ct)
     {
         owner.Cut(partitions);
-        await gate.EnterAsync(ct).OffContext();
-        try
-        {
-            await LetGoAsync(partitions, isLost(), ct).OffContext();
-        }
-        finally
-        {
-            gate.Exit();
-        }
+        using AsyncLock.Scope turn = await gate.Lock.EnterScopeAsync(ct).OffContext();
+        await LetGoAsync(partitions, isLost(), ct).OffContext();
     }
 
     /// <summary>
@@ -59,7 +45,7 @@ internal sealed class PartitionHandover(
     public async Task CloseAsync(IReadOnlyList<TopicPartition> partitions, bool isLost)
     {
         owner.Cut(partitions);
-        bool isEmpty = gate.TryEnter();
+        bool isEmpty = gate.Lock.TryEnter();
         try
         {
             await LetGoAsync(partitions, isLost, CancellationToken.None).OffContext();
@@ -68,7 +54,7 @@ internal sealed class PartitionHandover(
         {
             if (isEmpty)
             {
-                gate.Exit();
+                gate.Lock.Exit();
             }
         }
     }

@@ -67,104 +67,54 @@ internal sealed class TransactionSession
         run.IsUsed = true;
     }
 
-    public Task InitAsync(CancellationToken ct) => InTurnAsync(() => PrepareAsync(ct), ct);
+    public async Task InitAsync(CancellationToken ct)
+    {
+        using AsyncLock.Scope turn = await _turn.EnterScopeAsync(ct).OffContext();
+        await PrepareAsync(ct).OffContext();
+    }
 
     public async Task<Run> BeginAsync(CancellationToken ct)
     {
-        Run? run = null;
-        await InTurnAsync(
-            async () =>
-            {
-                run = new Run(new OpenTransaction(await PrepareAsync(ct).OffContext()));
-                _core.Transaction = run.Records;
-                _current = run;
-            },
-            ct).OffContext();
-        return run!;
+        using AsyncLock.Scope turn = await _turn.EnterScopeAsync(ct).OffContext();
+        Run run = new(new OpenTransaction(await PrepareAsync(ct).OffContext()));
+        _core.Transaction = run.Records;
+        _current = run;
+        return run;
     }
 
     /// <summary>Adds offsets to a transaction. Any failure means that it cannot commit.</summary>
     /// <param name="run">The transaction.</param>
     /// <param name="collect">Creates the request, and adds the actions to run after the commit.</param>
     /// <param name="ct">Cancels the call.</param>
-    public Task SendOffsetsAsync(Run run, Func<List<Action>, CommitTransactionOffsetsRequest> collect, CancellationToken ct) => InTurnAsync(
-        async () =>
-        {
-            _identity.ThrowIfFenced();
-            ThrowUnless(run.Stage == Stage.Open, run, "take offsets");
-            try
-            {
-                if (collect(run.OnCommitted) is { Offsets.Count: > 0 } request)
-                {
-                    run.IsUsed = true;
-                    await _calls.CommitOffsetsAsync(run.Records.Identity, request, ct).OffContext();
-                }
-            }
-            catch (Exception e)
-            {
-                run.Records.Fail(e);
-                _identity.IsFence(e);
-                _identity.ThrowIfFenced();
-                if (e is StreamHouseException)
-                {
-                    throw OpenTransaction.Aborted("The offsets were not accepted, so the transaction cannot commit.", e);
-                }
-                throw;
-            }
-        },
-        ct);
-
-    public Task CommitAsync(Run run, CancellationToken ct) => InTurnAsync(() => CommitInTurnAsync(run, ct), ct);
-
-    public Task AbortAsync(Run run, CancellationToken ct) => InTurnAsync(
-        () =>
-        {
-            ThrowUnless(run.Stage is Stage.Open or Stage.Flushing or Stage.Aborted, run, "abort");
-            return run.Stage == Stage.Aborted ? Task.CompletedTask : AbortInTurnAsync(run, ct);
-        },
-        ct);
-
-    /// <summary>Aborts a transaction unless it has ended, or may have committed. Never throws.</summary>
-    /// <param name="run">The transaction; null for the present one.</param>
-    public Task CloseAsync(Run? run) => InTurnAsync(
-        async () =>
-        {
-            run ??= _current;
-            if (run?.Stage == Stage.Committing)
-            {
-                run.Stage = Stage.Unknown;
-            }
-            else if (run?.Stage is Stage.Open or Stage.Flushing)
-            {
-                await TryAbortAsync(run, CancellationToken.None).OffContext();
-            }
-        },
-        CancellationToken.None);
-
-    private static void ThrowUnless(bool isAllowed, Run run, string verb)
+    public async Task SendOffsetsAsync(Run run, Func<List<Action>, CommitTransactionOffsetsRequest> collect, CancellationToken ct)
     {
-        if (!isAllowed)
+        using AsyncLock.Scope turn = await _turn.EnterScopeAsync(ct).OffContext();
+        _identity.ThrowIfFenced();
+        ThrowUnless(run.Stage == Stage.Open, run, "take offsets");
+        try
         {
-            throw new InvalidOperationException($"The transaction cannot {verb}, because " + run.Stage switch
+            if (collect(run.OnCommitted) is { Offsets.Count: > 0 } request)
             {
-                Stage.Committed => "it is committed.",
-                Stage.Aborted => "it is aborted.",
-                Stage.Committing => $"it may have committed. Call {nameof(ProducerTransaction.CommitAsync)} again to find out.",
-                Stage.Unknown => "it has ended with an unknown outcome.",
-                _ => "it is ending.",
-            });
+                run.IsUsed = true;
+                await _calls.CommitOffsetsAsync(run.Records.Identity, request, ct).OffContext();
+            }
+        }
+        catch (Exception e)
+        {
+            run.Records.Fail(e);
+            _identity.IsFence(e);
+            _identity.ThrowIfFenced();
+            if (e is StreamHouseException)
+            {
+                throw OpenTransaction.Aborted("The offsets were not accepted, so the transaction cannot commit.", e);
+            }
+            throw;
         }
     }
 
-    private static StreamHouseException InDoubt(StreamHouseException cause) => new(
-        cause.Code, $"The transaction may or may not have committed. {cause.Message}", cause.IsRetriable, isOutcomeUnknown: true, cause);
-
-    private Task<ProducerIdentity> PrepareAsync(CancellationToken ct) => _current?.Stage is Stage.Open or Stage.Flushing or Stage.Committing
-        ? throw new InvalidOperationException("The producer has an unfinished transaction. Commit it, abort it or dispose of it first.")
-        : _identity.PrepareAsync(ct);
-
-    private async Task CommitInTurnAsync(Run run, CancellationToken ct)
+    public async Task CommitAsync(Run run, CancellationToken ct)
     {
+        using AsyncLock.Scope turn = await _turn.EnterScopeAsync(ct).OffContext();
         ThrowUnless(run.Stage is not (Stage.Aborted or Stage.Unknown), run, "commit");
         if (run.Stage == Stage.Committed)
         {
@@ -201,6 +151,54 @@ internal sealed class TransactionSession
         run.Stage = Stage.Committed;
         run.OnCommitted.ForEach(static action => action());
     }
+
+    public async Task AbortAsync(Run run, CancellationToken ct)
+    {
+        using AsyncLock.Scope turn = await _turn.EnterScopeAsync(ct).OffContext();
+        ThrowUnless(run.Stage is Stage.Open or Stage.Flushing or Stage.Aborted, run, "abort");
+        if (run.Stage != Stage.Aborted)
+        {
+            await AbortInTurnAsync(run, ct).OffContext();
+        }
+    }
+
+    /// <summary>Aborts a transaction unless it has ended, or may have committed. Never throws.</summary>
+    /// <param name="run">The transaction; null for the present one.</param>
+    public async Task CloseAsync(Run? run)
+    {
+        using AsyncLock.Scope turn = await _turn.EnterScopeAsync(CancellationToken.None).OffContext();
+        run ??= _current;
+        if (run?.Stage == Stage.Committing)
+        {
+            run.Stage = Stage.Unknown;
+        }
+        else if (run?.Stage is Stage.Open or Stage.Flushing)
+        {
+            await TryAbortAsync(run, CancellationToken.None).OffContext();
+        }
+    }
+
+    private static void ThrowUnless(bool isAllowed, Run run, string verb)
+    {
+        if (!isAllowed)
+        {
+            throw new InvalidOperationException($"The transaction cannot {verb}, because " + run.Stage switch
+            {
+                Stage.Committed => "it is committed.",
+                Stage.Aborted => "it is aborted.",
+                Stage.Committing => $"it may have committed. Call {nameof(ProducerTransaction.CommitAsync)} again to find out.",
+                Stage.Unknown => "it has ended with an unknown outcome.",
+                _ => "it is ending.",
+            });
+        }
+    }
+
+    private static StreamHouseException InDoubt(StreamHouseException cause) => new(
+        cause.Code, $"The transaction may or may not have committed. {cause.Message}", cause.IsRetriable, isOutcomeUnknown: true, cause);
+
+    private Task<ProducerIdentity> PrepareAsync(CancellationToken ct) => _current?.Stage is Stage.Open or Stage.Flushing or Stage.Committing
+        ? throw new InvalidOperationException("The producer has an unfinished transaction. Commit it, abort it or dispose of it first.")
+        : _identity.PrepareAsync(ct);
 
     private async Task TryAbortAsync(Run run, CancellationToken ct)
     {
@@ -254,19 +252,6 @@ internal sealed class TransactionSession
 
         // The transaction reports its failures. A flush in the next one must not report them again.
         _core.Failures.Take();
-    }
-
-    private async Task InTurnAsync(Func<Task> step, CancellationToken ct)
-    {
-        await _turn.EnterAsync(ct).OffContext();
-        try
-        {
-            await step().OffContext();
-        }
-        finally
-        {
-            _turn.Exit();
-        }
     }
 
     /// <summary>The state of one transaction.</summary>
