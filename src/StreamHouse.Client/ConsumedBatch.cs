@@ -167,10 +167,7 @@ public sealed class ConsumedBatch
         }
 
         private readonly StreamHouseException Damaged(string message, StreamHouseErrorCode code) =>
-            new(code, $"{_batch.Topic}/{_batch.Partition} after offset {_batch.FirstOffset}: {message}")
-            {
-                Topic = _batch.Topic,
-                Partition = _batch.Partition,
-            };
+            new(new TopicPartition(_batch.Topic, _batch.Partition), code,
+                $"{_batch.Topic}/{_batch.Partition} after offset {_batch.FirstOffset}: {message}");
     }
 }

@@ -20,6 +20,12 @@ public sealed class StreamHouseException : Exception
         IsOutcomeUnknown = isOutcomeUnknown;
     }
 
+    /// <summary>Creates the exception of a partition.</summary>
+    internal StreamHouseException(
+        TopicPartition about, StreamHouseErrorCode code, string message, bool isRetriable = false, bool isOutcomeUnknown = false,
+        Exception? inner = null)
+        : this(code, message, isRetriable, isOutcomeUnknown, inner) => (Topic, Partition) = (about.Topic, about.Partition);
+
     /// <summary>The reason for the failure.</summary>
     public StreamHouseErrorCode Code { get; }
 

@@ -20,9 +20,5 @@ internal static class BatchCheck
     }
 
     private static StreamHouseException Damaged(TopicPartition partition, long offset, RecordBatchError error) => new(
-        StreamHouseErrorCode.CorruptBatch, $"{partition.Topic}/{partition.Partition} near offset {offset}: {RecordFormatException.Describe(error)}")
-    {
-        Topic = partition.Topic,
-        Partition = partition.Partition,
-    };
+        partition, StreamHouseErrorCode.CorruptBatch, $"{partition} near offset {offset}: {RecordFormatException.Describe(error)}");
 }

@@ -34,11 +34,9 @@ internal sealed class StartResolver(string topic, Admin admin, ConsumerOptions o
             {
                 if (!offsets.TryGetValue(cursor.Partition, out long offset))
                 {
-                    throw new StreamHouseException(StreamHouseErrorCode.UnknownPartition, $"{topic} has no partition {cursor.Partition}.")
-                    {
-                        Topic = topic,
-                        Partition = cursor.Partition,
-                    };
+                    throw new StreamHouseException(
+                        new TopicPartition(topic, cursor.Partition), StreamHouseErrorCode.UnknownPartition,
+                        $"{topic} has no partition {cursor.Partition}.");
                 }
                 if (offset == Unstable)
                 {
@@ -125,11 +123,8 @@ internal sealed class StartResolver(string topic, Admin admin, ConsumerOptions o
                 OffsetReset.Earliest => await AddAsync(offsets, OffsetSpec.Earliest, missing, ct).OffContext(),
                 OffsetReset.Latest => await AddAsync(offsets, areAdded ? OffsetSpec.Earliest : OffsetSpec.LatestStable, missing, ct).OffContext(),
                 _ => throw new StreamHouseException(
-                    StreamHouseErrorCode.OffsetOutOfRange, $"Group {group} has no committed offset for {topic}/{missing[0]}.")
-                {
-                    Topic = topic,
-                    Partition = missing[0],
-                },
+                    new TopicPartition(topic, missing[0]), StreamHouseErrorCode.OffsetOutOfRange,
+                    $"Group {group} has no committed offset for {topic}/{missing[0]}."),
             };
     }
 

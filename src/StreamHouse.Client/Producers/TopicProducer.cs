@@ -228,11 +228,8 @@ internal sealed partial class TopicProducer(ProducerCore core, string name)
             if (!TryChoose(content, record.Partition, out int chosen, out bool isSticky))
             {
                 return new StreamHouseException(
-                    StreamHouseErrorCode.UnknownPartition, $"{Name} has no partition {chosen}. Its partitions are 0 to {_count - 1}.")
-                {
-                    Topic = Name,
-                    Partition = chosen,
-                };
+                    new TopicPartition(Name, chosen), StreamHouseErrorCode.UnknownPartition,
+                    $"{Name} has no partition {chosen}. Its partitions are 0 to {_count - 1}.");
             }
             if (TryAppend(content, record.Partition, chosen, isSticky, routing))
             {
