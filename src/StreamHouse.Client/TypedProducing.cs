@@ -24,7 +24,7 @@ public static class TypedProducing
         DateTimeOffset? timestamp = null, int? partition = null, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(producer);
-        TypeHeader.Room room = default;
+        InlineArray8<RecordHeader> room = default;
         ReadOnlySpan<RecordHeader> all = TypeHeader.Add(value, headers, room);
         if (producer.Serializer is IAsyncRecordSerializer serializer)
         {
@@ -84,7 +84,7 @@ public static class TypedProducing
         DateTimeOffset? timestamp = null, int? partition = null, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(producer);
-        TypeHeader.Room room = default;
+        InlineArray8<RecordHeader> room = default;
         ReadOnlySpan<RecordHeader> all = TypeHeader.Add(value, headers, room);
         if (producer.Serializer is IAsyncRecordSerializer serializer)
         {

@@ -89,26 +89,20 @@ internal sealed class TopicReader : IAsyncDisposable
         _finished.TrySetResult();
     }
 
+    // The wait also ends when what to read has changed.
     private async Task HandleAsync(StreamHouseException error, CancellationToken interrupt)
     {
-        try
+        if (error.IsRetriable)
         {
-            if (error.IsRetriable)
-            {
-                TimeSpan delay = DelayAfter(error);
-                Log.Reconnecting(_log, _topic, delay.TotalMilliseconds, error.Message);
-                await Task.Delay(delay, _clock, interrupt).OffContext();
-                return;
-            }
-            _queue.Add(new Prefetched(_cursors, null, 0, 0, null, error.About(_topic)));
+            TimeSpan delay = DelayAfter(error);
+            Log.Reconnecting(_log, _topic, delay.TotalMilliseconds, error.Message);
+            await Task.Delay(delay, _clock, interrupt).EndOffContext();
+            return;
+        }
+        _queue.Add(new Prefetched(_cursors, null, 0, 0, null, error.About(_topic)));
 
-            // Waits until the user has received the error, assigns or seeks.
-            await Task.Delay(Timeout.InfiniteTimeSpan, _clock, interrupt).OffContext();
-        }
-        catch (OperationCanceledException)
-        {
-            // What to read has changed: start over.
-        }
+        // Waits until the user has received the error, assigns or seeks.
+        await Task.Delay(Timeout.InfiniteTimeSpan, _clock, interrupt).EndOffContext();
     }
 
     private async Task ReadAsync(CancellationToken interrupt)

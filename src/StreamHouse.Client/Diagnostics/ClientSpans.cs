@@ -55,13 +55,10 @@ internal static class ClientSpans
     /// <summary>Records that a consumer got records after a wait.</summary>
     public static void Received(string topic, int partition, string? group, long count, TimeSpan wait)
     {
-        if (AreOn)
-        {
-            using Activity? span = Source.StartActivity(
-                $"receive {topic}", ActivityKind.Client, default(ActivityContext), MessagingTags.Of("receive", topic, partition, group),
-                startTime: DateTimeOffset.UtcNow - wait);
-            span?.SetTag(MessagingTags.Count, count);
-        }
+        using Activity? span = Source.StartActivity(
+            $"receive {topic}", ActivityKind.Client, default(ActivityContext), MessagingTags.Of("receive", topic, partition, group),
+            startTime: DateTimeOffset.UtcNow - wait);
+        span?.SetTag(MessagingTags.Count, count);
     }
 
     /// <summary>Starts the span in which the user processes records.</summary>

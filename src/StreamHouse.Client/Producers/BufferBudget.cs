@@ -50,11 +50,6 @@ internal sealed class BufferBudget(long bytesMax)
             Interlocked.Increment(ref _waiting);
             GrantLocked();
         }
-        if (!ct.CanBeCanceled)
-        {
-            await waiter.Granted.Task.OffContext();
-            return;
-        }
         using (ct.UnsafeRegister(static (state, token) => ((TaskCompletionSource)state!).TrySetCanceled(token), waiter.Granted))
         {
             try

@@ -85,14 +85,8 @@ internal sealed partial class TopicProducer(ProducerCore core, string name)
         // Wait for each of them: the last one may be withdrawn while earlier ones still wait.
         foreach (PendingRecord record in waiting)
         {
-            try
-            {
-                await record.Appended.OffContext();
-            }
-            catch (Exception e) when (e is StreamHouseException or OperationCanceledException)
-            {
-                // The record's sender receives the error.
-            }
+            // The record's sender receives the error.
+            await record.Appended.EndOffContext();
         }
     }
 

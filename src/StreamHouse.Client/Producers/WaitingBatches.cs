@@ -9,7 +9,7 @@ internal sealed class WaitingBatches(ProducerCore core)
 {
     private static readonly TimeSpan AgeMax = TimeSpan.FromSeconds(1);
 
-    private readonly Queue<ProducerBatch> _closed = new();
+    private Queue<ProducerBatch> _closed = new();
     private ProducerBatch? _open;
 
     /// <summary>Whether a batch takes new records.</summary>
@@ -90,19 +90,9 @@ internal sealed class WaitingBatches(ProducerCore core)
     /// <summary>Returns batches that were taken before all others.</summary>
     public void PutBack(ReadOnlySpan<ProducerBatch> first)
     {
-        if (first.IsEmpty)
+        if (!first.IsEmpty)
         {
-            return;
-        }
-        ProducerBatch[] later = [.. _closed];
-        _closed.Clear();
-        foreach (ProducerBatch batch in first)
-        {
-            _closed.Enqueue(batch);
-        }
-        foreach (ProducerBatch batch in later)
-        {
-            _closed.Enqueue(batch);
+            _closed = new([.. first, .. _closed]);
         }
     }
 

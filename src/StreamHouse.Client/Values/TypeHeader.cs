@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
 using StreamHouse.PlainText;
@@ -62,12 +61,5 @@ internal static class TypeHeader
                 header = RecordHeader.FromText(OutboxIdHeader, new Guid(SHA256.HashData([.. id.Span, .. type]).AsSpan(0, 16)).ToString());
             }
         }
-    }
-
-    /// <summary>Room on the stack for the headers of a usual record.</summary>
-    [InlineArray(8)]
-    public struct Room
-    {
-        private RecordHeader _first;
     }
 }
