@@ -114,12 +114,7 @@ public sealed class Consumer : IConsumer, IDisposable
     /// <inheritdoc/>
     public void Seek(string topic, int partition, ConsumerStart start)
     {
-        PartitionCursors cursors = CursorsOf(topic);
-        if (_member is null)
-        {
-            cursors.Seek(partition, start);
-        }
-        else if (!cursors.TrySeek(partition, start))
+        if (!CursorsOf(topic).TrySeek(partition, start, mayAdd: _member is null))
         {
             throw new InvalidOperationException($"{topic}/{partition} is not assigned to this consumer.");
         }

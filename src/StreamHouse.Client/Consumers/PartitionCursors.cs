@@ -85,29 +85,20 @@ internal sealed partial class PartitionCursors(string topic) : IDisposable
         }
     });
 
-    /// <summary>Moves the position in a partition, and adds the partition if it was not read before.</summary>
-    public void Seek(int partition, ConsumerStart start) => Change(() =>
-    {
-        if (_cursors.TryGetValue(partition, out PartitionCursor? cursor))
-        {
-            cursor.Jump(start);
-        }
-        else
-        {
-            AddLocked(partition, start);
-        }
-    });
-
-    /// <summary>Moves the position in a partition that is being read. Returns false if it is not.</summary>
-    public bool TrySeek(int partition, ConsumerStart start)
+    /// <summary>Moves the position in a partition. Returns false if the partition is not read, and may not be added.</summary>
+    public bool TrySeek(int partition, ConsumerStart start, bool mayAdd = false)
     {
         bool isRead = false;
         Change(() =>
         {
             isRead = _cursors.TryGetValue(partition, out PartitionCursor? cursor);
             cursor?.Jump(start);
+            if (!isRead && mayAdd)
+            {
+                AddLocked(partition, start);
+            }
         });
-        return isRead;
+        return isRead || mayAdd;
     }
 
     /// <summary>Pauses or resumes partitions, or all if null.</summary>

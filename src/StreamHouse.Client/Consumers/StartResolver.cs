@@ -59,9 +59,10 @@ internal sealed class StartResolver(string topic, Admin admin, ConsumerOptions o
         _ => throw new InvalidOperationException($"Unknown start {start.Kind}."),
     };
 
-    private async Task<Dictionary<int, long>> ListAsync(OffsetSpec spec, List<int> partitions, CancellationToken ct)
+    private Task<Dictionary<int, long>> ListAsync(OffsetSpec spec, List<int> partitions, CancellationToken ct) => AddAsync([], spec, partitions, ct);
+
+    private async Task<Dictionary<int, long>> AddAsync(Dictionary<int, long> offsets, OffsetSpec spec, List<int> partitions, CancellationToken ct)
     {
-        Dictionary<int, long> offsets = [];
         (Rpc.V1.ListOffsetsResponse answer, _) = await admin.AskOffsetsAsync(
             topic, spec with { Consistency = options.StartConsistency }, partitions, ct).OffContext();
         _topicId ??= answer.TopicId;
@@ -126,14 +127,5 @@ internal sealed class StartResolver(string topic, Admin admin, ConsumerOptions o
                     new TopicPartition(topic, missing[0]), StreamHouseErrorCode.OffsetOutOfRange,
                     $"Group {group} has no committed offset for {topic}/{missing[0]}."),
             };
-    }
-
-    private async Task<Dictionary<int, long>> AddAsync(Dictionary<int, long> offsets, OffsetSpec spec, List<int> partitions, CancellationToken ct)
-    {
-        foreach ((int partition, long offset) in await ListAsync(spec, partitions, ct).OffContext())
-        {
-            offsets[partition] = offset;
-        }
-        return offsets;
     }
 }

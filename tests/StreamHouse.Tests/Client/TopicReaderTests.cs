@@ -17,7 +17,7 @@ public sealed class TopicReaderTests
         await using FakeCluster cluster = new() { IsDown = true, Topics = { [Topic] = 1 } };
         Admin admin = new(new RetryingCaller(cluster, new RetryOptions(), TimeSpan.FromSeconds(15), _time, new Random(1)));
         TopicReader reader = new(Topic, cluster, admin, new ConsumerOptions(), new PrefetchQueue(1000), _time, new Random(1), NullLogger.Instance);
-        reader.Cursors.Seek(0, ConsumerStart.At(0));
+        reader.Cursors.TrySeek(0, ConsumerStart.At(0), mayAdd: true);
 
         // The reader gets no response, and waits before it retries. It has a thread of its own, without the context of the test.
         Thread start = new(reader.Start);
