@@ -8,10 +8,12 @@ using StreamHouse.Hosting.Peers;
 using StreamHouse.Hosting.Settings;
 using StreamHouse.Hosting.Stores;
 using StreamHouse.Raft.Hosting.Logs;
+using StreamHouse.Raft.Hosting.Pooling;
 using StreamHouse.Raft.Hosting.Ports;
 using StreamHouse.Replication;
 using StreamHouse.Replication.Holding;
 using StreamHouse.Replication.Parking;
+using StreamHouse.Services.Budgets;
 using StreamHouse.Services.Tls;
 using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Objects;
@@ -125,7 +127,7 @@ internal sealed class QuorumHosting(Surroundings host, DataFolder? folder, Liste
             Pause = settings.ReplicaPause,
             ReservedBytes = settings.ReservedBytes,
             Workers = Math.Clamp(Environment.ProcessorCount / 4, 1, 4),
-            Pool = new(FreePages: MemoryPages.Release),
+            Pool = new PoolOptions(FreePages: MemoryPages.Release).Within(ProcessMemory.Bytes),
         };
         IHostPorts raft = port.Port.CreateRaftPorts(links.Access with { Service = NodePort.ReplicasService, QueueBytesMax = 48 << 20 });
 

@@ -93,4 +93,8 @@ internal sealed class EntryPool(PoolOptions options)
 /// <param name="OnFree">Sees each released array. The simulation overwrites it.</param>
 /// <param name="FreePages">Gives a released array of one entry back to the system. The collector would wait until many of them are dead.</param>
 internal sealed record PoolOptions(
-    int SlabBytes = (2 << 20) + 4096, int SlabsMax = 64, Action<byte[]>? OnFree = null, Action<Memory<byte>>? FreePages = null);
+    int SlabBytes = (2 << 20) + 4096, int SlabsMax = 64, Action<byte[]>? OnFree = null, Action<Memory<byte>>? FreePages = null)
+{
+    /// <summary>Limits the slabs to a twelfth of the heap, because the pool keeps all that it has ever needed at once.</summary>
+    public PoolOptions Within(long heapBytes) => this with { SlabsMax = (int)Math.Min(SlabsMax, heapBytes / 12 / SlabBytes) };
+}

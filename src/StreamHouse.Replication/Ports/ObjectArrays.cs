@@ -3,15 +3,16 @@ using System.Buffers;
 namespace StreamHouse.Replication.Ports;
 
 /// <summary>A small pool for arrays of the size of objects. The shared pool would keep one of each size for every thread. Thread-safe.</summary>
-internal sealed class ObjectArrays : ArrayPool<byte>
+/// <param name="heapBytes">The idle arrays take at most a sixteenth of it.</param>
+internal sealed class ObjectArrays(long heapBytes) : ArrayPool<byte>
 {
     /// <summary>Smaller arrays come from the shared pool. Larger ones are multiples of this.</summary>
     private const int StepBytes = 1 << 20;
-    private const long IdleBytesMax = 48 << 20;
 
+    private readonly long _idleBytesMax = Math.Min(48 << 20, heapBytes / 16);
     private readonly List<byte[]> _idle = [];
 
-    public static ObjectArrays OfProcess { get; } = new();
+    public static ObjectArrays OfProcess { get; } = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
     public override byte[] Rent(int minimumLength)
     {
@@ -41,7 +42,7 @@ internal sealed class ObjectArrays : ArrayPool<byte>
         lock (_idle)
         {
             _idle.Add(array);
-            while (_idle.Sum(static idle => (long)idle.Length) > IdleBytesMax)
+            while (_idle.Sum(static idle => (long)idle.Length) > _idleBytesMax)
             {
                 _idle.RemoveAt(0);
             }

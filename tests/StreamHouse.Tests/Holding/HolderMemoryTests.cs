@@ -1,6 +1,8 @@
 using StreamHouse.Broker;
 using StreamHouse.Hosting.Settings;
+using StreamHouse.Raft.Hosting.Pooling;
 using StreamHouse.Replication.Ports;
+using StreamHouse.Services.Budgets;
 using StreamHouse.Tests.Clusters;
 using StreamHouse.Tests.Sites;
 
@@ -25,7 +27,7 @@ public sealed class HolderMemoryTests
     [Fact]
     public async Task Arrays_of_objects_have_one_user_at_a_time_and_few_stay_idle()
     {
-        ObjectArrays pool = new();
+        ObjectArrays pool = new(MemoryBudget.AdvisedBytes);
         await Task.WhenAll(Enumerable.Range(1, 4).Select(user => Task.Run(async () =>
         {
             for (int i = 0; i < 500; i++)
@@ -41,5 +43,24 @@ public sealed class HolderMemoryTests
         byte[][] large = [.. Enumerable.Range(0, 3).Select(_ => pool.Rent(20 << 20))];
         Array.ForEach(large, array => pool.Return(array));
         large.Count(_ => large.Contains(pool.Rent(20 << 20))).ShouldBe(2);
+    }
+
+    [Fact]
+    public void After_a_burst_the_pools_of_a_small_node_keep_a_small_part_of_its_heap()
+    {
+        ObjectArrays arrays = new(MemoryBudget.SmallBytes);
+        PoolOptions options = new PoolOptions().Within(MemoryBudget.SmallBytes);
+        EntryPool entries = new(options);
+
+        byte[][] burst = [.. Enumerable.Range(0, 10).Select(_ => arrays.Rent(4 << 20))];
+        Array.ForEach(burst, array => arrays.Return(array));
+        for (int entry = 0; entry < 20; entry++)
+        {
+            entries.Rent(leader: default, options.SlabBytes).Length.ShouldBe(options.SlabBytes);
+        }
+
+        burst.Count(_ => burst.Contains(arrays.Rent(4 << 20))).ShouldBe(4);
+        entries.SlabsInUse.ShouldBe(15);
+        new PoolOptions().Within(2 * MemoryBudget.AdvisedBytes).ShouldBe(new());
     }
 }
