@@ -18,8 +18,8 @@ public static class OutboxPublishing
     {
         ArgumentNullException.ThrowIfNull(db);
         ReadOnlySpan<RecordHeader> all = deliverAt is { } due ? [.. headers, TypedProducing.ScheduleOf(due)] : headers;
-        Notes notes = Saves.Of(db).Notes;
-        notes.Add(RowEncoder.EncodeAsync(notes.FindLink().Serializer, topic, key, value, all));
+        Saves saves = Saves.Of(db);
+        saves.Add(RowEncoder.EncodeAsync(saves.Notes.FindLink().Serializer, topic, key, value, all));
     }
 
     /// <summary>Notes a record whose key is a string or null.</summary>

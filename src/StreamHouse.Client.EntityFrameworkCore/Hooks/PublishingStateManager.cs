@@ -21,9 +21,9 @@ internal sealed class PublishingStateManager(StateManagerDependencies dependenci
     public bool HasAfterSave => _hasAfterSave ??= Context.Database.IsRelational() && ((HeldInterceptors)Context.GetService<IInterceptors>()).HasAfterSave;
 
     public override int SaveChanges(bool acceptAllChangesOnSuccess) =>
-        Saves.Matter ? SaveAsync(acceptAllChangesOnSuccess, default).GetAwaiter().GetResult() : base.SaveChanges(acceptAllChangesOnSuccess);
+        Saves.OnSaving() ? SaveAsync(acceptAllChangesOnSuccess, default).GetAwaiter().GetResult() : base.SaveChanges(acceptAllChangesOnSuccess);
 
-    public override Task<int> SaveChangesAsync(bool acceptAllChangesOnSuccess, CancellationToken cancellationToken = default) => Saves.Matter
+    public override Task<int> SaveChangesAsync(bool acceptAllChangesOnSuccess, CancellationToken cancellationToken = default) => Saves.OnSaving()
         ? SaveAsync(acceptAllChangesOnSuccess, Io.Of(cancellationToken))
         : base.SaveChangesAsync(acceptAllChangesOnSuccess, cancellationToken);
 

@@ -75,8 +75,10 @@ internal sealed class Inbox<TContext>(TimeSpan? retention) : IRecordInbox
             if (fresh.Count > 0)
             {
                 await handle(fresh).OffContext();
-                await db.SaveAndPublishAsync(ct).OffContext();
-                await OwnTransactions.ThrowIfAbortedAsync(db, Io.Of(ct)).OffContext();
+
+                // Only the user's code could catch a failure of a save and continue, so only that needs savepoints.
+                await (CodeAroundSaves.Exists(db) ? db.SaveAndPublishAsync(ct) : db.WithoutSavepointsAsync(() => db.SaveAndPublishAsync(ct))).OffContext();
+                OwnTransactions.FailIfAborted(db);
                 await db.Database.CommitTransactionAsync(ct).OffContext();
             }
         }

@@ -16,9 +16,13 @@ internal sealed class InboxClaims(DbContext db, string group, string[] ids)
     /// <summary>Returns the indexes of the records that are new. If there is any, the handler's transaction is open, and has their rows.</summary>
     public async Task<List<int>> TakeAsync(long expiresMs, CancellationToken ct)
     {
+        if (await TryTakeAllAsync(expiresMs, ct).OffContext())
+        {
+            return [.. Enumerable.Range(0, ids.Length)];
+        }
         for (List<int> fresh = await FindNewAsync(ct).OffContext(); fresh.Count > 0;)
         {
-            OwnTransactions.Add(db, await db.Database.BeginTransactionAsync(ct).OffContext());
+            await BeginAsync(ct).OffContext();
             try
             {
                 await db.WithoutSavepointsAsync(() => db.InsertAsync(fresh.Select(index => RowOf(index, expiresMs)), ct)).OffContext();
@@ -35,6 +39,24 @@ internal sealed class InboxClaims(DbContext db, string group, string[] ids)
             }
         }
         return [];
+    }
+
+    private async Task BeginAsync(CancellationToken ct) => OwnTransactions.Add(db, await db.Database.BeginTransactionAsync(ct).OffContext());
+
+    // Nearly all records are new, and PostgreSQL takes those in one round trip.
+    private async Task<bool> TryTakeAllAsync(long expiresMs, CancellationToken ct)
+    {
+        if (PostgresClaim.Find(db) is not { } claim || !Array.TrueForAll(ids, CanStoreWhole))
+        {
+            return false;
+        }
+        await BeginAsync(ct).OffContext();
+        if (await db.Database.ExecuteSqlRawAsync(claim, [group, ids, _shortIds, expiresMs], ct).OffContext() == ids.Length)
+        {
+            return true;
+        }
+        await EndTransactionAsync(db).OffContext();
+        return false;
     }
 
     // The database may ignore case, so the rows are compared here again.

@@ -17,9 +17,6 @@ internal readonly record struct Io(bool IsAsync, CancellationToken Token)
     public Task<IDbContextTransaction> BeginAsync(DbContext db) =>
         IsAsync ? db.Database.BeginTransactionAsync(Token) : Task.FromResult(db.Database.BeginTransaction());
 
-    public Task ExecuteAsync(DbContext db, string sql) =>
-        IsAsync ? db.Database.ExecuteSqlRawAsync(sql, Token) : Task.FromResult(db.Database.ExecuteSqlRaw(sql));
-
     public Task CommitAsync(IDbContextTransaction transaction) => IsAsync ? transaction.CommitAsync(Token) : Run(transaction.Commit);
 
     public Task DisposeAsync(IDbContextTransaction transaction) => IsAsync ? transaction.DisposeAsync().AsTask() : Run(transaction.Dispose);

@@ -17,6 +17,7 @@ internal sealed partial class OutboxLink(IServiceProvider services, Type context
     private readonly ILogger _log = services.GetService<ILoggerFactory>()?.CreateLogger("StreamHouse.Client.Outbox") ?? NullLogger.Instance;
     private TaskCompletionSource _saved = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile Place[] _places = [];
+    private bool _hasWarnedOfLate;
 
     public Type ContextType => contextType;
 
@@ -54,7 +55,19 @@ internal sealed partial class OutboxLink(IServiceProvider services, Type context
 
     public void OnUnsaved(int records) => LogUnsaved(_log, contextType.Name, records);
 
-    [LoggerMessage(6, LogLevel.Warning, "A {Context} has ended without a save after Publish, so its records are dropped: {Records}")]
+    public void OnLate()
+    {
+        if (!Interlocked.Exchange(ref _hasWarnedOfLate, true))
+        {
+            LogLate(_log, contextType.Name);
+        }
+    }
+
+    [LoggerMessage(7, LogLevel.Warning, "A save of {Context} has published after its commit. Call SaveAndPublishAsync, which commits both together")]
+    private static partial void LogLate(ILogger logger, string context);
+
+    [LoggerMessage(6, LogLevel.Warning,
+        "A {Context} has ended without a save after Publish, so its records are dropped: {Records}. If its save publishes, call SaveAndPublishAsync")]
     private static partial void LogUnsaved(ILogger logger, string context, int records);
 
     private Place[] Locate(bool opens)

@@ -16,9 +16,26 @@ internal abstract class OwnTransactions
         return transaction;
     }
 
-    /// <summary>The user's code may have caught a failed statement. PostgreSQL then takes the commit for a rollback, and reports no error.</summary>
-    public static Task ThrowIfAbortedAsync(DbContext db, Io io) =>
-        db.Database.ProviderName == TableAccess.Postgres ? io.ExecuteAsync(db, "SELECT 1") : Task.CompletedTask;
+    /// <summary>
+    /// The user's code may have caught a failed statement. PostgreSQL then takes the commit for a rollback, and reports no error. But it refuses
+    /// a savepoint, and Npgsql sends that together with the commit.
+    /// </summary>
+    public static void FailIfAborted(DbContext db)
+    {
+        if (db.Database.ProviderName != TableAccess.Postgres)
+        {
+            return;
+        }
+        if (db.Database.CurrentTransaction?.GetDbTransaction() is { SupportsSavepoints: true } transaction)
+        {
+            transaction.Save("streamhouse");
+        }
+        else
+        {
+            // A profiler's wrapper may lack savepoints.
+            db.Database.ExecuteSqlRaw("SELECT 1");
+        }
+    }
 
     public bool IsOpen(DbContext db) => _last is not null && _last == db.Database.CurrentTransaction;
 }

@@ -16,18 +16,36 @@ internal sealed class Saves(DbContext db, IChangeWriter writer)
     private IDbContextTransaction? _own, _broken;
     private OutboxLink? _toWake;
     private int _holds, _saves, _storedByCommit;
-    private bool _isWriting, _hasWritten, _isSpoiled, _isSavingAsOne;
+    private bool _isWriting, _hasWritten, _isSpoiled, _isSavingAsOne, _hasBegun;
 
     public Notes Notes { get; } = new(db);
-
-    /// <summary>Whether a save needs more than EF does by itself.</summary>
-    public bool Matter => Notes.Count > 0 || _holds > 0 || _isSpoiled || _broken is not null || writer.HasAfterSave;
 
     private bool HasTransaction => db.Database.CurrentTransaction is not null || Notes.Ambient is not null;
 
     public static Saves? Find(DbContext? db) => (db?.GetService<IStateManager>() as IChangeWriter)?.Saves;
 
     public static Saves Of(DbContext db) => Find(db) ?? throw OutboxLink.Missing(db);
+
+    /// <summary>Notes a record. One that the code of a save publishes after its commit is stored at once, because no save may follow.</summary>
+    public void Add(Task<OutboxRecord> row)
+    {
+        bool mayBeLate = _hasBegun && Notes.Count == 0 && !HasTransaction && db.GetService<IStateManager>().ChangedCount == 0;
+        bool isLate = mayBeLate && CodeAroundSaves.IsRunning(db) && !db.ChangeTracker.HasChanges();
+        Notes.Add(row);
+        if (isLate)
+        {
+            HoldAsync(() => SaveAsync(hasChanges: false, default), default).GetAwaiter().GetResult();
+            Notes.Accept();
+            Notes.FindLink().OnLate();
+        }
+    }
+
+    /// <summary>Returns whether the save that begins needs more than EF does by itself.</summary>
+    public bool OnSaving()
+    {
+        _hasBegun = true;
+        return Notes.Count > 0 || _holds > 0 || _isSpoiled || _broken is not null || writer.HasAfterSave;
+    }
 
     /// <summary>Runs below all overrides and interceptors, so a retry repeats none of them.</summary>
     public async Task<int> SaveAsync(bool hasChanges, Io io)
@@ -96,7 +114,7 @@ internal sealed class Saves(DbContext db, IChangeWriter writer)
             }
             if (isOutermost && _own is not null)
             {
-                await OwnTransactions.ThrowIfAbortedAsync(db, io).OffContext();
+                OwnTransactions.FailIfAborted(db);
                 await EndOwnAsync(commits: true, io).OffContext();
             }
             return saved;
@@ -174,6 +192,7 @@ internal sealed class Saves(DbContext db, IChangeWriter writer)
     public void OnEnded()
     {
         (_isSpoiled, _broken, _toWake) = (false, null, null);
+        _hasBegun = false;
         Notes.End();
     }
 

@@ -8,7 +8,7 @@ namespace StreamHouse.Client.EntityFrameworkCore.Tables;
 internal static class TableModel
 {
     // Together they are the longest key of MySQL.
-    private const int GroupCharsMax = 448, RecordIdCharsMax = 320;
+    public const int GroupCharsMax = 448, RecordIdCharsMax = 320;
 
     // With a model's UseHiLo, each process would have its own range of numbers, and they would not tell the order of saves.
     private static readonly (string Annotation, string Type, string Value)[] Identities =

@@ -148,6 +148,30 @@ public sealed class CustomContextTests() : OutboxRig(new SqliteDatabase())
         (await retries.Task.WaitAsync(Eventually.Limit, Ct)).ShouldBeTrue();
     }
 
+    [Fact]
+    public async Task A_save_that_an_interceptor_repeats_under_the_inbox_writes_nothing_twice()
+    {
+        Interceptor interceptor = new();
+        PlainDb? handling = null;
+        interceptor.After = async () =>
+        {
+            interceptor.After = null;
+            handling!.Add(new Invoice());
+            Hooks.After("INSERT INTO \"Invoices\"", () => throw new TimeoutException());
+            await Assert.ThrowsAsync<DbUpdateException>(() => handling.SaveChangesAsync(Ct));
+            await handling.SaveChangesAsync(Ct);
+        };
+        await PlaceAsync(1);
+
+        await StartAsync(more: services => services
+            .AddDbContext<PlainDb>(options => Connect(options).AddInterceptors(Hooks, interceptor))
+            .AddScoped<Action>(scope => () => handling = scope.GetRequiredService<PlainDb>())
+            .AddConsumer<Order, Calling>("orders", "billing", handler => handler.UseInbox<PlainDb>()));
+
+        await Eventually.TrueAsync(() => Db.Set<InboxRow>().AnyAsync(Ct), explain: Explain);
+        (await Db.Invoices.CountAsync(Ct)).ShouldBe(1);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -39,6 +39,9 @@ internal sealed class DatabaseHooks : DbCommandInterceptor, IDbTransactionInterc
     public Task TransactionCommittedAsync(
         DbTransaction transaction, TransactionEndEventData eventData, CancellationToken cancellationToken = default) => RunAsync("COMMIT");
 
+    public Task ReleasedSavepointAsync(
+        DbTransaction transaction, TransactionEventData eventData, CancellationToken cancellationToken = default) => RunAsync("RELEASE");
+
     private Task RunAsync(string statement)
     {
         Interlocked.Increment(ref _statements);

@@ -160,6 +160,26 @@ public abstract class ServerOutboxContract(ITestDatabase database) : OutboxContr
         (await Server.NextAsync<Order>("invoices", Eventually.Limit, Ct)).Value.ShouldBe(next);
     }
 
+    [Fact]
+    public async Task A_batch_skips_its_known_and_its_repeated_ids_in_either_form()
+    {
+        Db.Add(new InboxRow { RecordId = RecordIds.Shorten("billing", "short"), ExpiresMs = long.MaxValue });
+        await Db.SaveChangesAsync(Ct);
+
+        (await TakeAsync("a", "b")).ShouldBe([0, 1]);
+        (await TakeAsync("b", "c")).ShouldBe([1]);
+        (await TakeAsync("d", "d")).ShouldBe([0]);
+        (await TakeAsync("short", "e")).ShouldBe([1]);
+        (await TakeAsync("a", "c", "d", "e")).ShouldBeEmpty();
+
+        async Task<List<int>> TakeAsync(params string[] ids)
+        {
+            List<int> fresh = await new InboxClaims(Db, "billing", ids).TakeAsync(long.MaxValue, Ct);
+            await (fresh.Count > 0 ? Db.Database.CommitTransactionAsync(Ct) : Task.CompletedTask);
+            return fresh;
+        }
+    }
+
     private async Task<bool> IsAnyBlockedAsync()
     {
         await using AsyncServiceScope services = Writer.Services.CreateAsyncScope();
