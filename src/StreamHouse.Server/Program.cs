@@ -27,6 +27,7 @@ if (settings.Get<ServerOptions>() is { IsDistributed: true } options)
 {
     ExhaustionGuard.Install(options.LogFormat);
 }
+using IDisposable trimming = NativeHeap.StartTrimming();
 using ILoggerFactory logs = Logging.Create(settings.Get<ServerOptions>());
 using IDisposable? telemetry = ExportedSignals.Read(Environment.GetEnvironmentVariable).Start(settings, logs);
 return await new ProcessLifetime(settings, logs).RunAsync(ProgramFeatures.Settings.Features);
