@@ -28,8 +28,8 @@ public static class OutboxPublishing
         db.Publish<string?, TValue>(topic, key, value, headers, deliverAt);
 
     /// <summary>
-    /// Calls <c>SaveChangesAsync</c>, and commits only after it has returned. Any save stores the noted records. This one also covers those that
-    /// an override of <c>SaveChangesAsync</c> publishes after its own save.
+    /// Calls <c>SaveChangesAsync</c>, and commits only after it has returned. Any save stores the noted records. With this one, those that
+    /// an override publishes after its base call are in the same transaction.
     /// </summary>
     /// <returns>The number of saved entities.</returns>
     public static Task<int> SaveAndPublishAsync(this DbContext db, CancellationToken ct = default)

@@ -23,14 +23,18 @@ internal sealed class HeldInterceptors(IServiceProvider services, IEnumerable<II
         .Concat(_services.GetRequiredService<IDbContextOptions>().FindExtension<CoreOptionsExtension>()?.Interceptors ?? [])
         .Any(static interceptor => interceptor is ISaveChangesInterceptor && RunsAfterSave.GetOrAdd(interceptor.GetType(), OverridesSavedChanges));
 
+    private bool HasAsyncOverride => OverrideFlow.AppliesTo(_services.GetRequiredService<ICurrentDbContext>().Context);
+
     public override TInterceptor? Aggregate<TInterceptor>()
-        where TInterceptor : class => typeof(TInterceptor) == typeof(ISaveChangesInterceptor) && HasAfterSave
-            ? (_holding ??= new Holding(base.Aggregate<ISaveChangesInterceptor>()!)) as TInterceptor
+        where TInterceptor : class => typeof(TInterceptor) == typeof(ISaveChangesInterceptor) && (HasAfterSave || HasAsyncOverride)
+            ? (_holding ??= new Holding(base.Aggregate<ISaveChangesInterceptor>() ?? new Idle())) as TInterceptor
             : base.Aggregate<TInterceptor>();
 
     private static bool OverridesSavedChanges(Type interceptor) => interceptor.GetInterfaceMap(typeof(ISaveChangesInterceptor)).TargetMethods.Any(
         static method => method.Name.Contains(nameof(ISaveChangesInterceptor.SavedChanges), StringComparison.Ordinal)
             && method.DeclaringType!.Assembly != typeof(DbContext).Assembly);
+
+    private sealed class Idle : SaveChangesInterceptor;
 
     private sealed class Holding(ISaveChangesInterceptor all) : ISaveChangesInterceptor
     {
@@ -43,8 +47,11 @@ internal sealed class HeldInterceptors(IServiceProvider services, IEnumerable<II
         public InterceptionResult<int> SavingChanges(DbContextEventData eventData, InterceptionResult<int> result) => all.SavingChanges(eventData, result);
 
         public ValueTask<InterceptionResult<int>> SavingChangesAsync(
-            DbContextEventData eventData, InterceptionResult<int> result, CancellationToken cancellationToken) =>
-            all.SavingChangesAsync(eventData, result, cancellationToken);
+            DbContextEventData eventData, InterceptionResult<int> result, CancellationToken cancellationToken)
+        {
+            OverrideFlow.OnBaseCall(eventData.Context!);
+            return all.SavingChangesAsync(eventData, result, cancellationToken);
+        }
 
         public void SaveChangesFailed(DbContextErrorEventData eventData) => all.SaveChangesFailed(eventData);
 

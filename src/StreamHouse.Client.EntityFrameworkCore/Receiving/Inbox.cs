@@ -77,7 +77,8 @@ internal sealed class Inbox<TContext>(TimeSpan? retention) : IRecordInbox
                 await handle(fresh).OffContext();
 
                 // Only the user's code could catch a failure of a save and continue, so only that needs savepoints.
-                await (CodeAroundSaves.Exists(db) ? db.SaveAndPublishAsync(ct) : db.WithoutSavepointsAsync(() => db.SaveAndPublishAsync(ct))).OffContext();
+                Func<Task<int>> save = () => db.SaveAndPublishAsync(ct);
+                await (CodeAroundSaves.Exists(db) ? save() : db.WithoutSavepointsAsync(save)).OffContext();
                 OwnTransactions.FailIfAborted(db);
                 await db.Database.CommitTransactionAsync(ct).OffContext();
             }

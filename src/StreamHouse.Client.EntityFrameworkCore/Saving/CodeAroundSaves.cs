@@ -16,8 +16,10 @@ internal static class CodeAroundSaves
     public static bool Exists(DbContext db) =>
         FollowsCommit(db) || SavingHandlersOf(db) is not null || db.GetService<IInterceptors>().Aggregate<ISaveChangesInterceptor>() is not null;
 
-    /// <summary>Whether the stack proves that a save of an overriding or listening context has called. An await in between hides that.</summary>
-    public static bool IsRunning(DbContext db) => FollowsCommit(db) && new StackTrace().GetFrames()
+    /// <summary>Whether an override or an event of a save is certainly the caller.</summary>
+    public static bool IsRunning(DbContext db) => OverrideFlow.IsAfterBase(db) || (FollowsCommit(db) && IsSaveOnStack());
+
+    private static bool IsSaveOnStack() => new StackTrace().GetFrames()
         .Select(static frame => frame.GetMethod())
         .OfType<MethodBase>()
         .TakeWhile(static method => !ResumesCaller(method))

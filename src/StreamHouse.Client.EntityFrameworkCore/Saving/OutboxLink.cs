@@ -66,8 +66,7 @@ internal sealed partial class OutboxLink(IServiceProvider services, Type context
     [LoggerMessage(7, LogLevel.Warning, "A save of {Context} has published after its commit. Call SaveAndPublishAsync, which commits both together")]
     private static partial void LogLate(ILogger logger, string context);
 
-    [LoggerMessage(6, LogLevel.Warning,
-        "A {Context} has ended without a save after Publish, so its records are dropped: {Records}. If its save publishes, call SaveAndPublishAsync")]
+    [LoggerMessage(6, LogLevel.Warning, "A {Context} has ended without a save after Publish, so its records are dropped: {Records}")]
     private static partial void LogUnsaved(ILogger logger, string context, int records);
 
     private Place[] Locate(bool opens)

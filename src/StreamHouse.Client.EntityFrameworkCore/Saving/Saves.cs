@@ -10,6 +10,7 @@ namespace StreamHouse.Client.EntityFrameworkCore.Saving;
 /// <summary>Commits a context's entities and its noted records, all or none.</summary>
 internal sealed class Saves(DbContext db, IChangeWriter writer)
 {
+    private const int SavesInOneMax = 8;
     private const string Repeat = "Use a new context or call ChangeTracker.Clear, and repeat the work.";
     private const string SaveFirst = "The transaction has unsaved records, and the context has unsaved changes. Call SaveChanges first.";
 
@@ -92,7 +93,7 @@ internal sealed class Saves(DbContext db, IChangeWriter writer)
         try
         {
             return await HoldAsync(
-                () => HasTransaction ? db.SaveChangesAsync(ct) : db.Database.CreateExecutionStrategy().ExecuteAsync(AttemptAsync, ct).Unwrap(),
+                () => HasTransaction ? SaveAllAsync(ct) : db.Database.CreateExecutionStrategy().ExecuteAsync(AttemptAsync, ct).Unwrap(),
                 Io.Of(ct)).OffContext();
         }
         finally
@@ -211,11 +212,22 @@ internal sealed class Saves(DbContext db, IChangeWriter writer)
         }
     }
 
+    // The code after a save may publish a record together with a further change.
+    private async Task<int> SaveAllAsync(CancellationToken ct)
+    {
+        int saved = await db.SaveChangesAsync(ct).OffContext();
+        for (int saves = 1; saves < SavesInOneMax && _hasWritten && Notes.HasUnwritten && Notes.HasUnsavedChanges; saves++)
+        {
+            saved += await db.SaveChangesAsync(ct).OffContext();
+        }
+        return saved;
+    }
+
     // It throws only a failure that the strategy may retry. Any other stays in the returned task.
     private async Task<Task<int>> AttemptAsync(CancellationToken ct)
     {
         (int Saves, int Notes, int Entities) before = (_saves, Notes.Count, db.GetService<IStateManager>().Count);
-        Task<int> attempt = BeginAsync(() => db.SaveChangesAsync(ct), Io.Of(ct));
+        Task<int> attempt = BeginAsync(() => SaveAllAsync(ct), Io.Of(ct));
         await attempt.EndOffContext();
         _isSpoiled |= !attempt.IsCompletedSuccessfully && _saves > before.Saves;
         await (before == (_saves, Notes.Count, db.GetService<IStateManager>().Count) ? attempt : Task.CompletedTask).OffContext();

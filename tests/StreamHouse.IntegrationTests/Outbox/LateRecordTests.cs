@@ -1,4 +1,5 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -17,6 +18,7 @@ public sealed class LateRecordTests() : OutboxRig(new SqliteDatabase())
     [InlineData("blocking override")]
     [InlineData("override with a transaction")]
     [InlineData("mediator")]
+    [InlineData("mediator that awaits")]
     [InlineData("event")]
     public async Task The_record_is_stored_when_the_save_returns(string publisher)
     {
@@ -28,7 +30,7 @@ public sealed class LateRecordTests() : OutboxRig(new SqliteDatabase())
         }
         else
         {
-            db.After = publisher == "mediator" ? async () => await Announce(db) : () => Announce(db);
+            db.After = publisher.StartsWith("mediator", StringComparison.Ordinal) ? DispatchAsync : () => Announce(db);
         }
 
         for (int saves = 1; saves <= 2; saves++)
@@ -40,6 +42,50 @@ public sealed class LateRecordTests() : OutboxRig(new SqliteDatabase())
 
         await db.DisposeAsync();
         Log.All.ShouldHaveSingleItem().ShouldContain("SaveAndPublishAsync");
+
+        async Task DispatchAsync()
+        {
+            await Task.CompletedTask.ConfigureAwait(publisher == "mediator" ? ConfigureAwaitOptions.None : ConfigureAwaitOptions.ForceYielding);
+            await Announce(db);
+        }
+    }
+
+    [Fact]
+    public async Task Concurrent_saves_that_really_wait_store_their_late_records_and_none_of_their_callers()
+    {
+        IServiceProvider services = await StartLateAsync(new Yielding());
+
+        await Parallel.ForAsync(0, 40, new ParallelOptions { MaxDegreeOfParallelism = 4 }, async (_, ct) =>
+        {
+            await using AsyncServiceScope scope = services.CreateAsyncScope();
+            LateDb db = scope.ServiceProvider.GetRequiredService<LateDb>();
+            db.After = async () =>
+            {
+                await Task.Yield();
+                await Announce(db);
+            };
+            db.Add(new Invoice());
+            await db.SaveChangesAsync(ct);
+            await Announce(db);
+        });
+
+        await ShouldHaveAsync(invoices: 40, records: 40);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(100)]
+    public async Task SaveAndPublishAsync_saves_the_changes_that_come_with_such_a_record_unless_they_never_end(int followUps)
+    {
+        LateDb db = await PrepareAsync();
+        db.Add(new Invoice());
+        int left = followUps;
+        db.After = () => left-- > 0 ? Announce(db.Add(new Invoice()).Context) : Task.CompletedTask;
+
+        Exception? refusal = await Xunit.Record.ExceptionAsync(() => db.SaveAndPublishAsync(Ct));
+
+        (refusal is InvalidOperationException).ShouldBe(followUps > 1);
+        await (followUps > 1 ? ShouldHaveAsync(invoices: 0, records: 0) : ShouldHaveAsync(invoices: 2, records: 1));
     }
 
     [Fact]
@@ -111,12 +157,25 @@ public sealed class LateRecordTests() : OutboxRig(new SqliteDatabase())
     private async Task ShouldHaveAsync(int invoices, int records) =>
         (await Db.Invoices.CountAsync(Ct), await Db.Set<OutboxRecord>().CountAsync(Ct)).ShouldBe((invoices, records));
 
-    private async Task<LateDb> PrepareAsync()
+    private async Task<LateDb> PrepareAsync() => (await StartLateAsync()).GetRequiredService<LateDb>();
+
+    private async Task<IServiceProvider> StartLateAsync(params IInterceptor[] interceptors)
     {
         IHost host = await StartAsync(
             outbox => outbox.Relays = false,
-            services => services.AddOutbox<LateDb>("late", outbox => outbox.Relays = false).AddDbContext<LateDb>(options => Connect(options)));
-        return host.Services.GetRequiredService<LateDb>();
+            services => services.AddOutbox<LateDb>("late", outbox => outbox.Relays = false)
+                .AddDbContext<LateDb>(options => Connect(options).AddInterceptors(interceptors)));
+        return host.Services;
+    }
+
+    private sealed class Yielding : SaveChangesInterceptor
+    {
+        public override async ValueTask<InterceptionResult<int>> SavingChangesAsync(
+            DbContextEventData eventData, InterceptionResult<int> result, CancellationToken cancellationToken = default)
+        {
+            await Task.Yield();
+            return result;
+        }
     }
 
     private sealed class LateDb(DbContextOptions<LateDb> options) : DbContext(options)
