@@ -1,5 +1,4 @@
 using Microsoft.EntityFrameworkCore;
-using Microsoft.Extensions.DependencyInjection;
 using StreamHouse.Client;
 using StreamHouse.Client.EntityFrameworkCore;
 using StreamHouse.ShopService;

@@ -11,6 +11,21 @@ public sealed class EntryPoolTests
 
     private readonly EntryPool _pool = new(new(Bytes, SlabsMax: 8, OnFree: array => Array.Clear(array)));
 
+    [Theory]
+    [InlineData(384, 15)]
+    [InlineData(4096, 64)]
+    public void The_slabs_of_a_burst_take_a_small_part_of_the_heap(long heapKibibytes, int slabs)
+    {
+        EntryPool pool = new(new PoolOptions(SlabBytes: 2049).Within(heapKibibytes << 10));
+
+        for (int entry = 0; entry < 100; entry++)
+        {
+            pool.Rent(leader: default, 2049).Length.ShouldBe(2049);
+        }
+
+        pool.SlabsInUse.ShouldBe(slabs);
+    }
+
     [Fact]
     public void Empty_pool_falls_back_to_the_heap_and_a_released_entry_cannot_be_read()
     {

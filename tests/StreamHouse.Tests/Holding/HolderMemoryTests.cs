@@ -1,6 +1,5 @@
 using StreamHouse.Broker;
 using StreamHouse.Hosting.Settings;
-using StreamHouse.Raft.Hosting.Pooling;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Services.Budgets;
 using StreamHouse.Tests.Clusters;
@@ -46,21 +45,13 @@ public sealed class HolderMemoryTests
     }
 
     [Fact]
-    public void After_a_burst_the_pools_of_a_small_node_keep_a_small_part_of_its_heap()
+    public void After_a_burst_a_small_node_keeps_fewer_arrays()
     {
         ObjectArrays arrays = new(MemoryBudget.SmallBytes);
-        PoolOptions options = new PoolOptions().Within(MemoryBudget.SmallBytes);
-        EntryPool entries = new(options);
 
         byte[][] burst = [.. Enumerable.Range(0, 10).Select(_ => arrays.Rent(4 << 20))];
         Array.ForEach(burst, array => arrays.Return(array));
-        for (int entry = 0; entry < 20; entry++)
-        {
-            entries.Rent(leader: default, options.SlabBytes).Length.ShouldBe(options.SlabBytes);
-        }
 
         burst.Count(_ => burst.Contains(arrays.Rent(4 << 20))).ShouldBe(4);
-        entries.SlabsInUse.ShouldBe(15);
-        new PoolOptions().Within(2 * MemoryBudget.AdvisedBytes).ShouldBe(new());
     }
 }
