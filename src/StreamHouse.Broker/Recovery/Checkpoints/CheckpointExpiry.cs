@@ -30,6 +30,10 @@ internal sealed class CheckpointExpiry(CheckpointServices services)
         return unneeded;
     }
 
+    // The hold of a killed writer lasts longer than the default window, and would stop the collector until it expires.
+    private static IEnumerable<long> FindOvertaken(RecoveryState state, long newestUnneeded) =>
+        state.Holds.Where(hold => hold.Kind == HoldKind.Writing && hold.Number < newestUnneeded).Select(hold => hold.Number);
+
     /// <summary>Retires what is due, and deletes what is retired. Returns the state afterwards.</summary>
     /// <param name="seeksStrays">Whether to look for objects without a hold, such as those of an earlier era.</param>
     public async Task<RecoveryState> RunAsync(RecoveryState state, bool seeksStrays, CancellationToken ct)
@@ -37,7 +41,7 @@ internal sealed class CheckpointExpiry(CheckpointServices services)
         List<long> unneeded = services.ReadForExpiry(state) is { } now ? FindUnneeded(state.ListCheckpoints(), now, services.Options.Window) : [];
         if (unneeded.Count > 0 || state.Holds.Any(hold => hold.IsStale))
         {
-            await services.Metadata.RetireCheckpointsAsync(unneeded, ct);
+            await services.Metadata.RetireCheckpointsAsync([.. unneeded, .. FindOvertaken(state, unneeded.LastOrDefault())], ct);
             state = await services.Metadata.ReadRecoveryAsync(withChanges: true, ct);
         }
         long[] retired = [.. state.Holds.Where(hold => hold.Kind == HoldKind.Retired).Select(hold => hold.Number)];
