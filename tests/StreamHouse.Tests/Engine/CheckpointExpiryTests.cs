@@ -1,5 +1,8 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Recovery.Checkpoints;
+using StreamHouse.Storage.Checkpoints;
+using StreamHouse.Storage.Metadata;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Engine;
 
@@ -18,5 +21,20 @@ public sealed class CheckpointExpiryTests
         }
 
         kept.Select(hold => (int)hold.Number).ShouldBe([40, 50, 60, 70, 73, 83, .. Enumerable.Range(90, 11)]);
+    }
+
+    [Fact]
+    public async Task The_hold_of_a_killed_writer_ends_with_the_window_of_the_next_checkpoint()
+    {
+        await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with { Recovery = new() { Window = TimeSpan.FromSeconds(1) } });
+        rig.NextExports = new TableExports((work, ct) => ((SqlMetadataStore)rig.Store).Executor.ReadAsync(work, ct), null, TimeProvider.System);
+        long killed = 0;
+        await rig.RestartAsync(async () => killed = await rig.Store.BeginCheckpointAsync(Guid.NewGuid(), Ct));
+
+        await Eventually.TrueAsync(async () =>
+        {
+            await rig.Broker.Recovery!.CreateCheckpointAsync(Ct);
+            return (await rig.Store.ReadRecoveryAsync(withChanges: false, Ct)).Holds.Min(hold => hold.Number) > killed;
+        });
     }
 }
