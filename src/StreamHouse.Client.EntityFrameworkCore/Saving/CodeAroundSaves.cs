@@ -16,19 +16,25 @@ internal static class CodeAroundSaves
     public static bool Exists(DbContext db) =>
         FollowsCommit(db) || SavingHandlersOf(db) is not null || db.GetService<IInterceptors>().Aggregate<ISaveChangesInterceptor>() is not null;
 
-    /// <summary>Whether an override or an event of a save is certainly the caller.</summary>
-    public static bool IsRunning(DbContext db) => OverrideFlow.IsAfterBase(db) || (FollowsCommit(db) && IsSaveOnStack());
+    /// <summary>Whether the caller is code that follows the commit of a save. A blocking override counts before its base call too.</summary>
+    public static bool IsAfterCommit(DbContext db) => OverrideFlow.IsAfterBase(db) || (FollowsCommit(db) && FindSaveOnStack() switch
+    {
+        (null, _) => false,
+        var (owner, _) when owner == typeof(DbContext) => SavedHandlersOf(db) is not null,
+        var (_, method) => method == nameof(DbContext.SaveChanges) || !OverrideFlow.AppliesTo(db),
+    });
 
-    private static bool IsSaveOnStack() => new StackTrace().GetFrames()
+    private static (Type? Owner, string Method) FindSaveOnStack() => new StackTrace().GetFrames()
         .Select(static frame => frame.GetMethod())
         .OfType<MethodBase>()
         .TakeWhile(static method => !ResumesCaller(method))
-        .Any(IsSave);
+        .Select(InSource)
+        .FirstOrDefault(static source => IsSave(source.Owner, source.Method));
 
     private static bool FollowsCommit(DbContext db) => SavedHandlersOf(db) is not null || HasOverride.GetOrAdd(db.GetType(), OverridesSave);
 
     private static bool OverridesSave(Type context) =>
-        context.GetMethods().Any(static method => IsSave(method) && method.DeclaringType != typeof(DbContext));
+        context.GetMethods().Any(static method => IsSave(method.DeclaringType, method.Name) && method.DeclaringType != typeof(DbContext));
 
     private static bool IsSave(Type? owner, string method) =>
         method is nameof(DbContext.SaveChanges) or nameof(DbContext.SaveChangesAsync) && typeof(DbContext).IsAssignableFrom(owner);
@@ -37,9 +43,9 @@ internal static class CodeAroundSaves
     private static bool ResumesCaller(MethodBase method) => method.DeclaringType?.Namespace == typeof(Task).Namespace;
 
     // The compiler moves the body of an async method into a nested type, named <METHOD>d__N.
-    private static bool IsSave(MethodBase method) => method.DeclaringType?.Name.Split('<', '>') is ["", var name, _]
-        ? IsSave(method.DeclaringType.DeclaringType, name)
-        : IsSave(method.DeclaringType, method.Name);
+    private static (Type? Owner, string Method) InSource(MethodBase method) => method.DeclaringType?.Name.Split('<', '>') is ["", var name, _]
+        ? (method.DeclaringType.DeclaringType, name)
+        : (method.DeclaringType, method.Name);
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = nameof(DbContext.SavingChanges))]
     private static extern ref EventHandler<SavingChangesEventArgs>? SavingHandlersOf(DbContext db);

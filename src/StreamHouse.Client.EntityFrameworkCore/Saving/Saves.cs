@@ -31,7 +31,7 @@ internal sealed class Saves(DbContext db, IChangeWriter writer)
     public void Add(Task<OutboxRecord> row)
     {
         bool mayBeLate = _hasBegun && Notes.Count == 0 && !HasTransaction && db.GetService<IStateManager>().ChangedCount == 0;
-        bool isLate = mayBeLate && CodeAroundSaves.IsRunning(db) && !db.ChangeTracker.HasChanges();
+        bool isLate = mayBeLate && CodeAroundSaves.IsAfterCommit(db) && !db.ChangeTracker.HasChanges();
         Notes.Add(row);
         if (isLate)
         {

@@ -120,6 +120,33 @@ public sealed class LateRecordTests() : OutboxRig(new SqliteDatabase())
         await ShouldHaveAsync(invoices: 1, records: 0);
     }
 
+    [Theory]
+    [InlineData("override")]
+    [InlineData("event")]
+    public async Task A_record_from_before_the_write_fails_with_the_change_that_follows_it(string publisher)
+    {
+        LateDb db = await PrepareAsync();
+        await db.SaveChangesAsync(Ct);
+        if (publisher == "event")
+        {
+            db.SavingChanges += (_, _) => AnnounceAndFail();
+        }
+        else
+        {
+            db.Before = AnnounceAndFail;
+        }
+
+        await Should.ThrowAsync<DbUpdateConcurrencyException>(db.SaveChangesAsync(Ct));
+
+        await ShouldHaveAsync(invoices: 0, records: 0);
+
+        void AnnounceAndFail()
+        {
+            db.Publish("orders", "ann", "cancelled");
+            db.Remove(new Invoice { Id = 404 });
+        }
+    }
+
     [Fact]
     public async Task A_record_of_the_caller_waits_for_its_save_although_the_caller_resumes_inside_the_override()
     {
@@ -182,6 +209,8 @@ public sealed class LateRecordTests() : OutboxRig(new SqliteDatabase())
     {
         public DbSet<Invoice> Invoices => Set<Invoice>();
 
+        public Action Before { get; set; } = () => { };
+
         public Func<Task> After { get; set; } = () => Task.CompletedTask;
 
         public bool BeginsTransaction { get; set; }
@@ -197,6 +226,7 @@ public sealed class LateRecordTests() : OutboxRig(new SqliteDatabase())
 
         public override async Task<int> SaveChangesAsync(CancellationToken cancellationToken = default)
         {
+            Before();
             int saved;
             await using (IDbContextTransaction? own = BeginsTransaction ? await Database.BeginTransactionAsync(cancellationToken) : null)
             {

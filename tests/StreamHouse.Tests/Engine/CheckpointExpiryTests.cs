@@ -2,7 +2,6 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Recovery.Checkpoints;
 using StreamHouse.Storage.Checkpoints;
 using StreamHouse.Storage.Metadata;
-using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Engine;
 
