@@ -13,6 +13,9 @@ DISKS_AN_HOUR = 20
 # The seconds after a kill in which clients wait for that reason.
 KILL_SECONDS = 45
 
+# A second with a move is compared with this many on each side.
+NEAR_SECONDS = 10
+
 # From the middle third to the last one, a median may rise by a tenth, and by this much more.
 NOISE = {"memory": 0, "descriptors": 5, "threads": 2, "files": 10, "disk": 0, "metadata": 0.25, "rows": 0, "cores": 0.05}
 
@@ -63,13 +66,21 @@ def reclaiming(history: History) -> Iterator[Check]:
     ratio = sum(mib for _, _, mib in moves) / written_mib(history)
     yield ratio <= 0.2, f"reclaiming copied {ratio:.4f} bytes for each byte written (at most 0.2)"
 
-    # A move takes less than a second. One stall of the machine must not decide, so each second has a p99, and their medians count.
     disturbed = {second for kill in history.kills for second in range(int(kill), int(kill) + KILL_SECONDS)}
     moving = {second for start, end, _ in moves for second in range(int(start), int(end) + 1)}
-    calm = {second: p99 for second, p99 in history.figures["p99"]["producers"] if second not in disturbed}
-    if not moving & calm.keys():
+    calm = {int(second): p99 for second, p99 in history.figures["p99"]["producers"] if second not in disturbed}
+    ratios = list(slowdowns(calm, moving))
+    if not ratios:
         yield False, "nothing was reclaimed while all servers ran"
         return
-    slow = median(p99 for second, p99 in calm.items() if second in moving)
-    usual = median(p99 for second, p99 in calm.items() if second not in moving)
-    yield slow <= 1.25 * usual, f"the producers' p99 was {slow:.1f} ms around {len(moves)} moves, otherwise {usual:.1f} ms (at most a quarter more)"
+    ratio, usual = median(ratios), median(calm.values())
+    yield ratio <= 1.25, f"{len(moves)} moves changed the producers' p99 of {usual:.0f} ms by a factor of {ratio:.2f} (at most 1.25)"
+
+
+def slowdowns(p99s: dict[int, float], moving: set[int]) -> Iterator[float]:
+    """Each moving second's p99 relative to its neighbours. A store has slow minutes, so the whole hour is no fair reference."""
+    still = p99s.keys() - moving
+    for second in moving & p99s.keys():
+        near = [p99s[other] for other in range(second - NEAR_SECONDS, second + NEAR_SECONDS + 1) if other in still]
+        if near:
+            yield p99s[second] / median(near)
