@@ -20,10 +20,11 @@ internal sealed class PublishingStateManager(StateManagerDependencies dependenci
 
     public bool HasAfterSave => _hasAfterSave ??= Context.Database.IsRelational() && ((HeldInterceptors)Context.GetService<IInterceptors>()).HasAfterSave;
 
-    public override int SaveChanges(bool acceptAllChangesOnSuccess) =>
-        Saves.OnSaving() ? SaveAsync(acceptAllChangesOnSuccess, default).GetAwaiter().GetResult() : base.SaveChanges(acceptAllChangesOnSuccess);
+    public override int SaveChanges(bool acceptAllChangesOnSuccess) => Saves.OnSaving(isBlocking: true)
+        ? SaveAsync(acceptAllChangesOnSuccess, default).GetAwaiter().GetResult()
+        : base.SaveChanges(acceptAllChangesOnSuccess);
 
-    public override Task<int> SaveChangesAsync(bool acceptAllChangesOnSuccess, CancellationToken cancellationToken = default) => Saves.OnSaving()
+    public override Task<int> SaveChangesAsync(bool acceptAllChangesOnSuccess, CancellationToken cancellationToken = default) => Saves.OnSaving(isBlocking: false)
         ? SaveAsync(acceptAllChangesOnSuccess, Io.Of(cancellationToken))
         : base.SaveChangesAsync(acceptAllChangesOnSuccess, cancellationToken);
 

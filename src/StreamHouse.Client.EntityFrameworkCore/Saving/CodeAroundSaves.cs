@@ -17,11 +17,13 @@ internal static class CodeAroundSaves
         FollowsCommit(db) || SavingHandlersOf(db) is not null || db.GetService<IInterceptors>().Aggregate<ISaveChangesInterceptor>() is not null;
 
     /// <summary>Whether the caller is code that follows the commit of a save. A blocking override counts before its base call too.</summary>
-    public static bool IsAfterCommit(DbContext db) => OverrideFlow.IsAfterBase(db) || (FollowsCommit(db) && FindSaveOnStack() switch
+    /// <param name="db">The context.</param>
+    /// <param name="wasBlocking">Whether its last save was blocking. <see cref="OverrideFlow"/> does not mark the code after such a save.</param>
+    public static bool IsAfterCommit(DbContext db, bool wasBlocking) => OverrideFlow.IsAfterBase(db) || (FollowsCommit(db) && FindSaveOnStack() switch
     {
         (null, _) => false,
         var (owner, _) when owner == typeof(DbContext) => SavedHandlersOf(db) is not null,
-        var (_, method) => method == nameof(DbContext.SaveChanges) || !OverrideFlow.AppliesTo(db),
+        var (_, method) => wasBlocking || method == nameof(DbContext.SaveChanges) || !OverrideFlow.AppliesTo(db),
     });
 
     private static (Type? Owner, string Method) FindSaveOnStack() => new StackTrace().GetFrames()

@@ -17,7 +17,7 @@ internal sealed class Saves(DbContext db, IChangeWriter writer)
     private IDbContextTransaction? _own, _broken;
     private OutboxLink? _toWake;
     private int _holds, _saves, _storedByCommit;
-    private bool _isWriting, _hasWritten, _isSpoiled, _isSavingAsOne, _hasBegun;
+    private bool _isWriting, _hasWritten, _isSpoiled, _isSavingAsOne, _hasBegun, _wasBlocking;
 
     public Notes Notes { get; } = new(db);
 
@@ -31,7 +31,7 @@ internal sealed class Saves(DbContext db, IChangeWriter writer)
     public void Add(Task<OutboxRecord> row)
     {
         bool mayBeLate = _hasBegun && Notes.Count == 0 && !HasTransaction && db.GetService<IStateManager>().ChangedCount == 0;
-        bool isLate = mayBeLate && CodeAroundSaves.IsAfterCommit(db) && !db.ChangeTracker.HasChanges();
+        bool isLate = mayBeLate && CodeAroundSaves.IsAfterCommit(db, _wasBlocking) && !db.ChangeTracker.HasChanges();
         Notes.Add(row);
         if (isLate)
         {
@@ -42,9 +42,10 @@ internal sealed class Saves(DbContext db, IChangeWriter writer)
     }
 
     /// <summary>Returns whether the save that begins needs more than EF does by itself.</summary>
-    public bool OnSaving()
+    public bool OnSaving(bool isBlocking)
     {
         _hasBegun = true;
+        _wasBlocking = isBlocking;
         return Notes.Count > 0 || _holds > 0 || _isSpoiled || _broken is not null || writer.HasAfterSave;
     }
 

@@ -51,6 +51,19 @@ public sealed class LateRecordTests() : OutboxRig(new SqliteDatabase())
     }
 
     [Fact]
+    public async Task An_async_override_may_call_the_blocking_save()
+    {
+        LateDb db = await PrepareAsync();
+        db.CallsBlockingSave = true;
+        db.After = () => Announce(db);
+        db.Add(new Invoice());
+
+        await db.SaveChangesAsync(Ct);
+
+        await ShouldHaveAsync(invoices: 1, records: 1);
+    }
+
+    [Fact]
     public async Task Concurrent_saves_that_really_wait_store_their_late_records_and_none_of_their_callers()
     {
         IServiceProvider services = await StartLateAsync(new Yielding());
@@ -215,6 +228,8 @@ public sealed class LateRecordTests() : OutboxRig(new SqliteDatabase())
 
         public bool BeginsTransaction { get; set; }
 
+        public bool CallsBlockingSave { get; set; }
+
         public bool IsAfterSave { get; private set; }
 
         public override int SaveChanges()
@@ -230,7 +245,7 @@ public sealed class LateRecordTests() : OutboxRig(new SqliteDatabase())
             int saved;
             await using (IDbContextTransaction? own = BeginsTransaction ? await Database.BeginTransactionAsync(cancellationToken) : null)
             {
-                saved = await base.SaveChangesAsync(cancellationToken);
+                saved = CallsBlockingSave ? base.SaveChanges() : await base.SaveChangesAsync(cancellationToken);
                 await (own?.CommitAsync(cancellationToken) ?? Task.CompletedTask);
             }
 
