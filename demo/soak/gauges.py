@@ -4,7 +4,9 @@ import http.client
 import json
 import os
 import shutil
+import socket
 import subprocess
+import time
 from pathlib import Path
 
 from servers import Fault, Servers
@@ -20,6 +22,9 @@ METRICS = {
     "streamhouse_objects_held_bytes": "held",
     "streamhouse_merge_moved_bytes_total": "moved",
 }
+
+YARDSTICK_MESSAGE = {f"key-{number}": "value" * number for number in range(50)}
+YARDSTICK_ROUNDS = 200
 
 TABLES_SQL = "SELECT sum(pg_table_size(relid)), sum(n_live_tup) FROM pg_stat_user_tables"
 
@@ -48,6 +53,17 @@ def of_process(pid: int) -> dict[str, float]:
         "threads": int(status["Threads"]),
         "processor": sum(map(int, ticks)) / os.sysconf("SC_CLK_TCK"),
     }
+
+
+def of_machine() -> Sample:
+    """The processor time of the same work, which no server has a part in. It tells how fast the machine is just now."""
+    began = time.thread_time()
+    sender, receiver = socket.socketpair()
+    with sender, receiver:
+        for _ in range(YARDSTICK_ROUNDS):
+            sender.sendall(json.dumps(YARDSTICK_MESSAGE).encode())
+            json.loads(receiver.recv(MIB))
+    return {("yardstick", "machine"): 1000 * (time.thread_time() - began)}
 
 
 def of_folder(folder: Path) -> dict[str, float]:

@@ -6,6 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 from itertools import pairwise
 from pathlib import Path
+from statistics import median
 
 from gauges import MIB, Sample
 from loads.common import Period
@@ -48,6 +49,12 @@ class History:
         self.figures["p99"]["producers"] = [(time, 1000 * percentile(waits, 0.99)) for time, waits in self.steps(self.waits, 1)]
         used = [(end, seconds) for _, end, seconds in self.increases("processor")]
         self.figures["cores"]["servers"] = [(time, sum(seconds) / STEP_SECONDS) for time, seconds in self.steps(used)]
+        self.figures["work"]["servers"] = self.at_usual_speed(self.figures["cores"]["servers"])
+
+    def at_usual_speed(self, cores: Series) -> Series:
+        """A shared machine has slow minutes, in which the same work takes more processor time. The yardstick tells how much more."""
+        yardsticks = {time: median(values) for time, values in self.steps(self.figures["yardstick"]["machine"])}
+        return [(time, used * median(yardsticks.values()) / yardsticks[time]) for time, used in cores if time in yardsticks]
 
     def increases(self, counter: str) -> Iterator[tuple[float, float, float]]:
         """The start, the end and the amount of each rise of a counter. It begins anew after a kill."""

@@ -16,13 +16,15 @@ PLOTS = {
     "write rate, MiB/s": ["writes"],
     "p99 of the producers, ms": ["latency"],
     "processor cores in use": ["cores"],
+    "processor time of the yardstick, ms": ["yardstick"],
+    "work: those cores at the machine's usual speed": ["work"],
 }
 
 
 def draw(history: History, file: Path) -> None:
     script = [
-        "set terminal pngcairo size 1600,1500 font ',10'",
-        "set multiplot layout 5,2",
+        "set terminal pngcairo size 1600,1800 font ',10'",
+        "set multiplot layout 6,2",
         f"set xrange [0:{history.seconds / 60}]; set yrange [0:*]; set xlabel 'minutes'; set key bottom right; set grid ytics",
         *(f"set arrow from {kill / 60}, graph 0 to {kill / 60}, graph 1 nohead linecolor 'gray' dashtype 2" for kill in history.kills),
     ]

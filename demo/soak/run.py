@@ -48,7 +48,7 @@ def soak(servers: Servers, history: History, results: Path) -> list[str]:
             lines = [load.get() for load in loads if load.ready()]
             if len(lines) == len(loads):
                 break
-            history.add(time.time(), gauges.take_sample(servers))
+            history.add(time.time(), gauges.take_sample(servers) | gauges.of_machine())
             if (servers.folder / "s3").exists() and number % SAMPLES_PER_STORE_SAMPLE == 0:
                 history.add(time.time(), gauges.of_fleet_stores(servers.folder))
             if number % SAMPLES_PER_PLOT == SAMPLES_PER_PLOT - 1:

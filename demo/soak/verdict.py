@@ -17,7 +17,7 @@ KILL_SECONDS = 45
 NEAR_SECONDS = 10
 
 # From the middle third to the last one, a median may rise by a tenth, and by this much more.
-NOISE = {"memory": 0, "descriptors": 5, "threads": 2, "files": 10, "disk": 0, "metadata": 0.25, "rows": 0, "cores": 0.05}
+NOISE = {"memory": 0, "descriptors": 5, "threads": 2, "files": 10, "disk": 0, "metadata": 0.25, "rows": 0, "work": 0.05}
 
 
 def judge(history: History, disk_mib: int) -> list[Check]:
