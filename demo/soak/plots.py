@@ -17,7 +17,7 @@ PLOTS = {
     "p99 of the producers, ms": ["latency"],
     "processor cores in use": ["cores"],
     "processor time of the yardstick, ms": ["yardstick"],
-    "work: those cores at the machine's usual speed": ["work"],
+    "work: those cores at the usual speed of the machine": ["work"],
 }
 
 
