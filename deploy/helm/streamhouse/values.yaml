@@ -22,11 +22,11 @@ settings: {}
 # The file of "streamctl apply", as values or as text: --set-file apply=topics.yaml
 apply:
 
-# Secrets with tls.crt, tls.key and ca.crt. Empty for clear text.
+# Secrets with tls.crt, tls.key and ca.crt.
 tls:
-  # The certificate that clients see.
+  # The certificate that clients see. Empty for clear text.
   secret: ""
-  # The certificate between the servers. Its authority must issue no others.
+  # The certificate between the servers. Its authority must issue no others. If it is empty, the servers make their own.
   peerSecret: ""
 
 # A LoadBalancer for clients outside Kubernetes. A cluster gets API servers for it.

@@ -39,7 +39,7 @@ public sealed class PeerCalls(string folder)
     private static readonly string[] Enums =
     [
         "Transport.Lane", "Transport.ItemKind", "Raft.MessageKind", "Raft.EntryKind", "TailEntryKind", "Recording+ValueKind", "NodeRefusal",
-        "BrokerErrorCode", "MoveStep", "Acks", "AckDurability", "OffsetQuery", "HealthState", "TimelineKind",
+        "BrokerErrorCode", "MoveStep", "Acks", "AckDurability", "OffsetQuery", "HealthState", "TimelineKind", "LinkService", "LinkFault", "CallKind", "CallLane",
     ];
 
     /// <summary>Routes, headers, and the sizes and marks of binary messages.</summary>
@@ -47,7 +47,7 @@ public sealed class PeerCalls(string folder)
     [
         ("NodePort", "CallsPath"), ("NodePort", "ReplicasService"), ("PeerProtocol", "Service"), ("PortSplitter", "NodeProtocol"),
         ("ClusterSecret", "Header"), ("PeerSecret", "Header"), ("Envelope", "HeaderBytes"), ("Replies", "Succeeded"), ("Replies", "Failed"),
-        ("PlainStreams", "HelloBytes"), ("PlainStreams", "Accepted"), ("PlainStreams", "NoHost"), ("ReplicaSetText", "Version"),
+        ("Link", "Protocol"), ("TransactionCalls", "Claim"), ("TransactionCalls", "Marker"), ("ReplicaSetText", "Version"),
         ("OutgoingMessage", "HeaderBytes"), ("OutgoingMessage", "EntryHeaderBytes"),
     ];
 

@@ -1,104 +1,153 @@
-using System.Net.Sockets;
+using System.Collections.Concurrent;
 using StreamHouse.Contracts.Threading;
-using StreamHouse.Raft.Hosting.Transport;
+using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Replication.Calls;
 using StreamHouse.Replication.Ports;
 
 namespace StreamHouse.Hosting.Calling;
 
 /// <summary>Answers a call. Null if nobody serves it now. The request is valid until the task has ended.</summary>
-internal delegate Task<PooledBytes>? CallHandler(CallKind kind, ReadOnlyMemory<byte> request, CancellationToken ct);
+internal delegate Task<PooledBytes>? CallHandler(string call, ReadOnlyMemory<byte> request, CancellationToken ct);
 
-/// <summary>Serves the call streams of a peer port. Each has a thread, which also begins its calls. Thread-safe.</summary>
-/// <param name="answer">Must not block.</param>
-/// <param name="times">Limits the waits.</param>
-internal sealed class IncomingCalls(CallHandler answer, CallTimes times) : IDisposable
+/// <summary>Serves the links for calls at a peer port. Thread-safe.</summary>
+/// <param name="answer">Must not block for a call of <see cref="CallLane.Quick"/>.</param>
+internal sealed class IncomingCalls(CallHandler answer)
 {
-    /// <summary>Further callers keep using HTTP.</summary>
-    public const int StreamsMax = 256;
+    /// <summary>A caller that keeps its own limit stays far below this one.</summary>
+    public const int RunningMax = 2 * OutgoingCalls.OpenMax;
 
-    private readonly Lock _lock = new();
-    private readonly HashSet<CallSender> _streams = [];
-    private bool _isDisposed;
+    /// <summary>Requests up to this size are never refused for their memory, so that commits go on.</summary>
+    public const int SmallRequestBytes = 64 << 10;
 
-    /// <summary>Takes over a socket whose hello has the secret. Returns false if there is no room.</summary>
-    public bool TryTake(Socket socket)
+    private long _largeBytes;
+
+    /// <summary>Large requests together take this much memory, unless one is alone.</summary>
+    public long LargeBytesMax { get; init; } = 192 << 20;
+
+    /// <summary>See <see cref="LinkHandler"/>.</summary>
+    public async Task ServeAsync(Link link, byte[] greeting)
     {
-        CallSender sender = new(socket);
-        lock (_lock)
+        await link.AnswerAsync(LinkFault.None);
+        Caller caller = new(this, answer, link);
+        link.Blocks = greeting is [(byte)CallLane.Quick, ..];
+        try
         {
-            if (_isDisposed || _streams.Count >= StreamsMax)
+            await (link.Blocks ? OwnThread.RunAsync("call requests", caller.ReceiveAsync) : caller.ReceiveAsync());
+        }
+        finally
+        {
+            caller.CancelAll();
+        }
+    }
+
+    /// <summary>Takes the memory for a request. If that succeeds, call <see cref="Release"/>.</summary>
+    public bool TryReserve(int bytes)
+    {
+        if (bytes <= SmallRequestBytes || (Interlocked.Add(ref _largeBytes, bytes) is var total && (total <= LargeBytesMax || total == bytes)))
+        {
+            return true;
+        }
+        Release(bytes);
+        return false;
+    }
+
+    public void Release(int bytes) => Interlocked.Add(ref _largeBytes, bytes > SmallRequestBytes ? -bytes : 0);
+
+    private sealed class Caller(IncomingCalls port, CallHandler answer, Link link)
+    {
+        private readonly ConcurrentDictionary<int, CancellationTokenSource> _running = [];
+        private int _count;
+
+        /// <summary>Returns false if the link has ended, and true if the caller has broken a rule.</summary>
+        public async Task<bool> ReceiveAsync()
+        {
+            byte[] header = new byte[CallFrame.HeaderBytesMax];
+            while (await CallFrame.ReadAsync(link, header) is { } frame)
             {
-                return false;
-            }
-            socket.Blocking = false;
-            socket.Send((ReadOnlySpan<byte>)[PlainStreams.Accepted]);
-            _streams.Add(sender);
-        }
-        new Thread(() => Serve(socket, sender)) { Name = "call requests", IsBackground = true }.UnsafeStart();
-        return true;
-    }
-
-    public void Dispose()
-    {
-        CallSender[] streams;
-        lock (_lock)
-        {
-            (_isDisposed, streams) = (true, [.. _streams]);
-        }
-        Array.ForEach(streams, static stream => stream.Break());
-    }
-
-    private void Serve(Socket socket, CallSender sender)
-    {
-        using CancellationTokenSource ended = new();
-        Caller caller = new(answer, sender, ended.Token);
-        CallReceiver receiver = new(socket, CallLimits.RequestBytesMax, times.AbandonedAfter, static _ => false);
-        while (caller.IsWithinLimit && receiver.Receive() is var (frame, request))
-        {
-            Relay.Run(state => _ = caller.AnswerAsync(frame, request), null);
-        }
-        lock (_lock)
-        {
-            _streams.Remove(sender);
-        }
-        sender.Break();
-        socket.Dispose();
-        ended.Cancel();
-    }
-
-    private sealed class Caller(CallHandler answer, CallSender sender, CancellationToken ended)
-    {
-        private int _running;
-
-        /// <summary>A caller that keeps its own limit stays far below this one.</summary>
-        public bool IsWithinLimit => Volatile.Read(ref _running) + sender.Unsent < 4 * OutgoingCalls.OpenMax;
-
-        public async Task AnswerAsync(CallFrame frame, PooledBytes request)
-        {
-            Interlocked.Increment(ref _running);
-            try
-            {
-                if (frame.Kind != CallKind.Ping && answer(frame.Kind, request.Memory, ended) is { } answering)
+                if (frame is { Kind: CallKind.Cancel, Length: 0 })
                 {
-                    using PooledBytes reply = await answering;
-                    sender.Send(CallKind.Reply, frame.Number, reply.Memory);
+                    _ = _running.GetValueOrDefault(frame.Number)?.CancelAsync();
+                }
+                else if (frame.Kind != CallKind.Call || Interlocked.Increment(ref _count) > RunningMax)
+                {
+                    return true;
                 }
                 else
                 {
-                    sender.Send(frame.Kind == CallKind.Ping ? CallKind.Ping : CallKind.NotTaken, frame.Number);
+                    await (port.TryReserve(frame.Length) ? BeginAsync(frame) : SkipAsync(frame));
                 }
             }
-            catch (Exception e)
+            return false;
+        }
+
+        public void CancelAll()
+        {
+            foreach (CancellationTokenSource call in _running.Values)
             {
-                using PooledBytes failure = Replies.OfFailure(CallFailure.Of(e));
-                sender.Send(CallKind.Reply, frame.Number, failure.Memory);
+                _ = call.CancelAsync();
+            }
+        }
+
+        private async ValueTask BeginAsync(CallFrame frame)
+        {
+            PooledBytes? request = null;
+            try
+            {
+                request = await frame.ReadContentAsync(link);
             }
             finally
             {
-                request.Dispose();
-                Interlocked.Decrement(ref _running);
+                port.Release(request is null ? frame.Length : 0);
             }
+            if (request is null)
+            {
+                return;
+            }
+            CancellationToken ct = (_running[frame.Number] = new()).Token;
+            if (link.Blocks)
+            {
+                Relay.Run(state => _ = AnswerAsync(frame, request, ct), null);
+            }
+            else
+            {
+                ThreadPool.UnsafeQueueUserWorkItem(state => _ = AnswerAsync(frame, request, ct), null);
+            }
+        }
+
+        private async ValueTask SkipAsync(CallFrame frame)
+        {
+            using PooledBytes part = new(SmallRequestBytes);
+            for (int left = frame.Length; left > 0 && await link.TryFillAsync(part.Memory[..Math.Min(left, part.Length)]);)
+            {
+                left -= part.Length;
+            }
+            _ = ReplyAsync(frame.Number, null);
+        }
+
+        private async Task AnswerAsync(CallFrame frame, PooledBytes request, CancellationToken ct)
+        {
+            PooledBytes? reply;
+            try
+            {
+                reply = answer(frame.Name, request.Memory, ct) is { } answering ? await answering : null;
+            }
+            catch (Exception e)
+            {
+                reply = Replies.OfFailure(CallFailure.Of(e));
+            }
+            request.Dispose();
+            port.Release(frame.Length);
+            _running.TryRemove(frame.Number, out _);
+            await ReplyAsync(frame.Number, reply);
+        }
+
+        private async Task ReplyAsync(int number, PooledBytes? reply)
+        {
+            using (reply)
+            {
+                await new CallFrame(reply is null ? CallKind.NotTaken : CallKind.Reply, number).SendAsync(link, reply is null ? [] : [reply.Memory]);
+            }
+            Interlocked.Decrement(ref _count);
         }
     }
 }

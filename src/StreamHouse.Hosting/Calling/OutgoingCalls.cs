@@ -1,173 +1,189 @@
-using System.Net.Sockets;
 using StreamHouse.Contracts.Threading;
-using StreamHouse.Raft.Hosting.Transport;
+using StreamHouse.Hosting.Peers;
+using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Replication;
 using StreamHouse.Replication.Ports;
 
 namespace StreamHouse.Hosting.Calling;
 
-/// <summary>The call stream to one server. Its thread connects, and then receives the replies and resumes their callers. Thread-safe.</summary>
+/// <summary>The calls over one link. A call that was sent is never repeated, because it could take effect twice. Thread-safe.</summary>
 /// <param name="address">The host and the peer port.</param>
-/// <param name="secret">Goes into the hello.</param>
-/// <param name="times">Limits the waits.</param>
-internal sealed class OutgoingCalls(string address, string secret, CallTimes times) : IDisposable
+/// <param name="idleMax">The link ends after this time without calls.</param>
+internal sealed class OutgoingCalls(string address, TimeSpan idleMax)
 {
-    /// <summary>The stream takes no call while this many lack their reply. That includes those whose callers have given up.</summary>
-    public const int OpenMax = 256;
+    /// <summary>A call waits while this many lack their reply. That includes those whose callers have given up.</summary>
+    public const int OpenMax = 1024;
+
+    /// <summary>A request whose caller has given up may take this much longer to leave. Only the end of the link can stop it halfway.</summary>
+    private static readonly TimeSpan SendGrace = TimeSpan.FromMilliseconds(250);
 
     private readonly Lock _lock = new();
+    private readonly TaskCompletionSource<(Link? Link, LinkFailure? Failure)> _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Dictionary<int, TaskCompletionSource<PooledBytes>> _open = [];
-    private Socket? _socket;
-    private CallSender? _sender;
-    private bool _isDisposed;
+    private readonly SemaphoreSlim _places = new(OpenMax);
     private long _usedAt = Environment.TickCount64;
     private int _lastNumber;
+    private bool _hasEnded;
 
-    /// <summary>Whether the stream takes calls now.</summary>
-    public bool IsOpen => Volatile.Read(ref _sender) is not null;
-
-    /// <param name="onEnded">Called once. It learns whether the server had accepted the stream.</param>
-    public void Start(Action<bool> onEnded) => new Thread(() => onEnded(Run())) { Name = "call replies", IsBackground = true }.UnsafeStart();
-
-    /// <summary>Sends a call. Returns null without sending it if the stream is not open, or is full.</summary>
-    /// <exception cref="NodeUnavailableException">The task's failure if no reply arrives.</exception>
-    public Task<PooledBytes>? TryCall(CallKind kind, ReadOnlySpan<ReadOnlyMemory<byte>> request, CancellationToken ct)
+    /// <summary>Returns false if the link has ended. Otherwise it is no longer idle.</summary>
+    public bool TryUse()
     {
-        TaskCompletionSource<PooledBytes> reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        CallSender? sender;
-        int number;
         lock (_lock)
         {
-            if ((sender = _sender) is null || _open.Count >= OpenMax)
-            {
-                return null;
-            }
-            while (!_open.TryAdd(number = ++_lastNumber, reply))
-            {
-                // The numbers have wrapped around, and an old call still has this one.
-            }
             _usedAt = Environment.TickCount64;
+            return !_hasEnded;
         }
-        sender.Send(kind, number, request);
-        return AwaitAsync(reply, ct);
     }
 
-    /// <summary>Ends the stream. Its open calls fail soon.</summary>
-    public void Dispose()
+    /// <summary>Opens the link, and receives the replies until it ends. Returns whether it had opened.</summary>
+    public async Task<bool> RunAsync(LinkTrust trust, LinkTarget target, CancellationToken ct)
     {
-        Socket? socket;
-        lock (_lock)
+        (Link? link, LinkFailure? failure) = (null, new(LinkFault.Unreachable, "this server cannot open a connection"));
+        try
         {
-            (_isDisposed, socket) = (true, _socket);
-            _sender?.Break();
+            (link, failure) = await trust.OpenAsync(target, ct);
+            if (link is not null)
+            {
+                using CancellationTokenRegistration stop = ct.Register(link.Break);
+                link.OnPing = () => EndIfIdle(link);
+                _opened.SetResult((link, null));
+                await ReceiveAsync(link);
+            }
         }
-        socket?.Dispose();
+        catch (Exception e) when (e is InvalidDataException or OutOfMemoryException)
+        {
+            // A reply is malformed, or does not fit into the memory.
+        }
+        finally
+        {
+            link?.Dispose();
+            FailOpenCalls();
+            _opened.TrySetResult((null, failure));
+        }
+        return link is not null;
     }
 
-    private static async Task<PooledBytes> AwaitAsync(TaskCompletionSource<PooledBytes> reply, CancellationToken ct)
+    /// <inheritdoc cref="INodeLinks.CallAsync"/>
+    public async Task<PooledBytes> CallAsync(string call, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct)
     {
-        await using CancellationTokenRegistration cancelled =
-            ct.UnsafeRegister(static (r, token) => ((TaskCompletionSource<PooledBytes>)r!).TrySetCanceled(token), reply);
+        (Link? link, LinkFailure? failure) = await _opened.Task.WaitAsync(ct);
+        if (link is null)
+        {
+            LinkException cause = new(address, failure!);
+            throw new NodeUnavailableException(cause.Message, cause) { HadNoEffect = true, IsSecretWrong = failure!.Fault == LinkFault.OtherSecret };
+        }
+        await _places.WaitAsync(ct);
+        TaskCompletionSource<PooledBytes> reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        int number = Add(reply);
+        try
+        {
+            Task sending = new CallFrame(CallKind.Call, number, call).SendAsync(link, request, ct);
+            await (sending.IsCompleted ? sending : FinishAsync(link, sending, ct));
+        }
+        catch
+        {
+            Remove(number);
+            throw;
+        }
+        await using CancellationTokenRegistration cancelled = ct.UnsafeRegister(state => GiveUp(link, number, reply, ct), null);
         return await reply.Task;
     }
 
-    private bool Run()
+    private static async Task FinishAsync(Link link, Task sending, CancellationToken ct)
     {
-        using Socket? socket = TryCreateSocket();
-        if (socket is null || !TryConnect(socket))
+        await sending.WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await sending.WaitAsync(SendGrace, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!sending.IsCompleted)
         {
-            return false;
+            link.Break();
         }
-        CallSender sender = new(socket);
-        CallReceiver receiver = new(socket, CallLimits.ReplyBytesMax, times.Silence, silences => KeepsWaiting(sender, silences));
-        Volatile.Write(ref _sender, sender);
-        while (receiver.Receive() is var (frame, content))
-        {
-            Relay.Run(_ => Complete(frame, content), null);
-        }
-        sender.Break();
-        FailOpenCalls();
-        return true;
+        await sending.ConfigureAwait(false);
     }
 
-    private Socket? TryCreateSocket()
+    private static void GiveUp(Link link, int number, TaskCompletionSource<PooledBytes> reply, CancellationToken ct)
     {
-        try
+        if (reply.TrySetCanceled(ct))
         {
-            lock (_lock)
-            {
-                return _socket = _isDisposed ? null : new(SocketType.Stream, ProtocolType.Tcp);
-            }
-        }
-        catch (SocketException)
-        {
-            // The process has no descriptor left.
-            return null;
+            _ = new CallFrame(CallKind.Cancel, number).SendAsync(link, [], CancellationToken.None);
         }
     }
 
-    private bool TryConnect(Socket socket)
-    {
-        try
-        {
-            Uri uri = new($"tcp://{address}");
-            Span<byte> answer = [0];
-            socket.SendTimeout = socket.ReceiveTimeout = (int)times.Silence.TotalMilliseconds;
-            socket.Connect(uri.IdnHost, uri.Port);
-            socket.NoDelay = true;
-            socket.Send(PlainStreams.EncodeHelloOfCalls(secret));
-            socket.Receive(answer);
-            socket.Blocking = false;
-            return answer[0] == PlainStreams.Accepted;
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException or FormatException or ArgumentException or NotSupportedException)
-        {
-            // The calls go over HTTP, which also reports the reason.
-            return false;
-        }
-    }
-
-    // A network that drops packets resets nothing. Pings end such a connection.
-    private bool KeepsWaiting(CallSender sender, int silences)
+    private int Add(TaskCompletionSource<PooledBytes> reply)
     {
         lock (_lock)
         {
-            if (silences > CallTimes.PingsMax || (_open.Count == 0 && Environment.TickCount64 - _usedAt >= times.IdleMax.TotalMilliseconds))
+            if (_hasEnded)
             {
-                _sender = null;
-                return false;
+                _places.Release();
+                throw new NodeUnavailableException($"The connection to {address} has ended.") { HadNoEffect = true };
+            }
+            while (!_open.TryAdd(++_lastNumber, reply))
+            {
+                // The numbers have wrapped around, and an old call still has this one.
+            }
+            return _lastNumber;
+        }
+    }
+
+    private TaskCompletionSource<PooledBytes>? Remove(int number)
+    {
+        lock (_lock)
+        {
+            if (_open.Remove(number, out TaskCompletionSource<PooledBytes>? call))
+            {
+                _places.Release();
+            }
+            return call;
+        }
+    }
+
+    private async Task ReceiveAsync(Link link)
+    {
+        byte[] header = new byte[CallFrame.HeaderBytesMax];
+        while (await CallFrame.ReadAsync(link, header) is { } frame && await frame.ReadContentAsync(link) is { } content)
+        {
+            if (link.Blocks)
+            {
+                Relay.Run(_ => Complete(frame, content), null);
+            }
+            else
+            {
+                Complete(frame, content);
             }
         }
-        sender.Send(CallKind.Ping, 0);
-        return true;
     }
 
     private void Complete(CallFrame frame, PooledBytes content)
     {
-        TaskCompletionSource<PooledBytes>? call = null;
-        if (frame.Kind != CallKind.Ping)
-        {
-            lock (_lock)
-            {
-                _open.Remove(frame.Number, out call);
-            }
-        }
+        TaskCompletionSource<PooledBytes>? call = Remove(frame.Number);
         if (frame.Kind == CallKind.Reply && call?.TrySetResult(content) == true)
         {
             return;
         }
         content.Dispose();
-        call?.TrySetException(new NodeUnavailableException($"{address} is starting or stopping.") { HadNoEffect = frame.Kind == CallKind.NotTaken });
+        call?.TrySetException(
+            new NodeUnavailableException($"{address} is starting, stopping or overloaded.") { HadNoEffect = frame.Kind == CallKind.NotTaken });
+    }
+
+    private void EndIfIdle(Link link)
+    {
+        lock (_lock)
+        {
+            if (_open.Count == 0 && Environment.TickCount64 - _usedAt >= idleMax.TotalMilliseconds)
+            {
+                _hasEnded = true;
+                link.Break();
+            }
+        }
     }
 
     private void FailOpenCalls()
     {
-        TaskCompletionSource<PooledBytes>[] open;
+        int[] open;
         lock (_lock)
         {
-            (_sender, open) = (null, [.. _open.Values]);
-            _open.Clear();
+            (_hasEnded, open) = (true, [.. _open.Keys]);
         }
-        Array.ForEach(open, call => call.TrySetException(new NodeUnavailableException($"The connection to {address} has ended.")));
+        Array.ForEach(open, number => Remove(number)?.TrySetException(new NodeUnavailableException($"The connection to {address} has ended.")));
     }
 }

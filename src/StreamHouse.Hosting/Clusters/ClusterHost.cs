@@ -5,6 +5,7 @@ using StreamHouse.Hosting.Engines;
 using StreamHouse.Hosting.Peers;
 using StreamHouse.Hosting.Settings;
 using StreamHouse.Hosting.Stores;
+using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Replication;
 using StreamHouse.Replication.Nodes;
 using StreamHouse.Replication.Ports;
@@ -19,38 +20,39 @@ namespace StreamHouse.Hosting.Clusters;
 /// <summary>Runs the node of a Raft cluster on this machine: its folder, its peer port and its links. For one caller at a time.</summary>
 /// <param name="host">The settings, the clock and the log.</param>
 /// <param name="secret">The cluster's secret.</param>
-/// <param name="tls">TLS between servers, or null.</param>
+/// <param name="tls">The operator's certificates for servers, or null.</param>
 /// <param name="undo">Closes what the start opens.</param>
-internal sealed partial class ClusterHost(Surroundings host, ClusterSecret secret, ListenerTls? tls, Undo undo)
+internal sealed partial class ClusterHost(Surroundings host, SecretFile secret, ListenerTls? tls, Undo undo)
 {
     /// <summary>Nodes that start together need this long to find each other, whatever StartTimeout says.</summary>
     private static readonly TimeSpan WaitMin = TimeSpan.FromSeconds(5);
 
-    /// <summary>Null before the start, and on an API server.</summary>
-    public BoundPeerPort? Port { get; private set; }
-
-    public ClusterSecret Secret => secret;
+    /// <summary>Null before the start.</summary>
+    public Peering? Peering { get; private set; }
 
     /// <summary>Creates the node. Tests change its options or its ports here.</summary>
     public Func<NodeOptions, NodePorts, ReplicatedNode> CreateNode { get; init; } = static (options, ports) => new(options, ports);
 
     /// <summary>Returns a node whose cluster serves.</summary>
-    /// <param name="data">The data folder. Null for an API server, which has no peer port either.</param>
+    /// <param name="data">The data folder. Null for an API server.</param>
     /// <param name="ct">Cancels the start.</param>
     /// <exception cref="StartupException">The operator can fix the cause.</exception>
     public Task<ReplicatedNode> StartAsync(DataFolder? data, CancellationToken ct) => ExplainAsync(async () =>
     {
         NodeFolder? folder = data is null ? null : OpenFolder(data);
-        NodeLinks links = undo.Keep(new NodeLinks(secret, tls));
-        Port = folder is null ? null : await BoundPeerPort.OpenAsync(host, secret, tls, undo, ct);
-        (NodePort? port, int number) = (Port?.Port, Port?.Number ?? 0);
-        NodeOptions options = ClusterSettings.OptionsOf(host.Settings, number);
-        NodePorts ports = PortsOf(links, folder) with { Raft = port?.CreateRaftPorts(links.Access) };
+        Peering peering = Peering = CreatePeering();
+        peering.Listen(PeerOptions.AddressOf(host.Settings));
+        NodeOptions options = ClusterSettings.OptionsOf(host.Settings, folder is null ? 0 : peering.Port);
+        NodePorts ports = PortsOf(peering, folder) with { Raft = folder is null ? null : peering.CreateRaftPorts(LinkService.Raft) };
+        if (folder is not null)
+        {
+            Log.Listening(host.Log, peering.Grpc.Address);
+        }
         long began = Stopwatch.GetTimestamp();
         while (true)
         {
             ReplicatedNode node = CreateNode(options, ports);
-            port?.Service = node;
+            (peering.Service, peering.Older.ReadRoster) = (folder is null ? null : node, () => node.Roster);
             try
             {
                 await AwaitClusterAsync(node, Stopwatch.GetElapsedTime(began), ct);
@@ -83,7 +85,9 @@ internal sealed partial class ClusterHost(Surroundings host, ClusterSecret secre
         RecoveryReport report = await ExplainAsync(async () =>
         {
             NodeOptions options = ClusterSettings.OptionsOf(host.Settings, Math.Max(1, host.Settings.Get<PeerOptions>().Port));
-            await using ReplicatedNode node = CreateNode(options, PortsOf(undo.Keep(new NodeLinks(secret, tls)), OpenFolder(data)));
+            Peering peering = CreatePeering();
+            await using ReplicatedNode node = CreateNode(options, PortsOf(peering, OpenFolder(data)));
+            peering.Older.ReadRoster = () => node.Roster;
             return await node.RecoverAsync(ct);
         });
         string others = report.OtherVoters.Count == 0 ? "" : $" that only {string.Join(" and ", report.OtherVoters)} had";
@@ -125,7 +129,17 @@ internal sealed partial class ClusterHost(Surroundings host, ClusterSecret secre
     [LoggerMessage(LogLevel.Warning, "Another node has recovered the cluster. This one gives up its own metadata, and follows that node")]
     private static partial void FollowsRecovery(ILogger logger);
 
-    private NodePorts PortsOf(NodeLinks links, NodeFolder? folder) => new(links, TimeProvider.System, new SystemRandomSource(), host.Logs) { Folder = folder };
+    private Peering CreatePeering()
+    {
+        PeerTls trust = new(secret.DeriveKeys(), tls, host.Log);
+        SecretWatch watch = undo.Keep(new SecretWatch(host.Settings.Get<PeerOptions>().SecretPath, secret, trust, TimeProvider.System, host.Log));
+        Peering peering = new(trust, () => watch.Current, host.Logs);
+        undo.Add(peering.DisposeAsync);
+        return peering;
+    }
+
+    private NodePorts PortsOf(Peering peering, NodeFolder? folder) =>
+        new(peering.Links, TimeProvider.System, new SystemRandomSource(), host.Logs) { Folder = folder };
 
     private NodeFolder OpenFolder(DataFolder data) =>
         undo.Keep(new NodeFolder(data, host.Settings.Get<FolderStoreOptions>(), host.Settings.Get<SqliteOptions>(), host.Clock));

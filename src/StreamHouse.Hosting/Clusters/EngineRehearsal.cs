@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker;
 using StreamHouse.Broker.Diagnostics;
@@ -10,6 +9,7 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Hosting.Peers;
+using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Raft.Hosting.Ports;
 using StreamHouse.Records;
 using StreamHouse.Replication.Holding;
@@ -41,7 +41,7 @@ internal static class EngineRehearsal
         {
             Replicas = new RaftReplicaHost(holder, new(raft, RehearsalFolder.OpenEmptyLog, static () => long.MaxValue, NullLoggerFactory.Instance)),
             ClusterSize = node.MeasureCluster,
-            Peers = new TcpPeerWatch(),
+            Peers = new LinkWatch(LinkTrust.Everybody),
             FreeMemory = MemoryPages.Release,
         };
         BrokerOptions small = new() { NodeLog = new() { FrameBytesMax = SmallBytes } };
@@ -95,14 +95,18 @@ internal static class EngineRehearsal
     // The peer is only a session, and a port of this process that closes.
     private static async Task LosePeerAsync(LocalBroker broker, IMetadataStore metadata, CancellationToken ct)
     {
-        using Socket port = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        port.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        port.Listen();
-        Dictionary<string, string> endpoints = new() { [BoundListener.Grpc] = $"http://{port.LocalEndPoint}" };
-        await metadata.RegisterSessionAsync(new(Guid.NewGuid(), "peer", endpoints) { Capacity = 0 }, TimeSpan.FromMinutes(1), ct);
-        using (await port.AcceptAsync(ct))
+        using (LinkPort port = new(LinkTrust.Everybody))
         {
-            port.Close();
+            TaskCompletionSource watched = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            port.Services[LinkService.Watch] = async (link, greeting) =>
+            {
+                await link.AnswerAsync(LinkFault.None);
+                watched.TrySetResult();
+                await link.ReadAnswerAsync();
+            };
+            Dictionary<string, string> endpoints = new() { [BoundListener.Peers] = $"https://{port.Start(new(IPAddress.Loopback, 0))}" };
+            await metadata.RegisterSessionAsync(new(Guid.NewGuid(), "peer", endpoints) { Capacity = 0 }, TimeSpan.FromMinutes(1), ct);
+            await watched.Task.WaitAsync(ct);
         }
         await WaitAsync(() => broker.Cluster.View!.Nodes.Count == 1, ct);
     }

@@ -4,6 +4,6 @@ namespace StreamHouse.Hosting.Clusters;
 
 internal static partial class Log
 {
-    [LoggerMessage(LogLevel.Information, "The peer port listens on {address}{protection}")]
-    public static partial void Listening(ILogger logger, IPEndPoint address, string protection);
+    [LoggerMessage(LogLevel.Information, "The peer port listens on {address} with TLS")]
+    public static partial void Listening(ILogger logger, IPEndPoint address);
 }

@@ -7,6 +7,7 @@ using StreamHouse.Hosting.Engines;
 using StreamHouse.Hosting.Peers;
 using StreamHouse.Hosting.Settings;
 using StreamHouse.Hosting.Stores;
+using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Raft.Hosting.Logs;
 using StreamHouse.Raft.Hosting.Pooling;
 using StreamHouse.Raft.Hosting.Ports;
@@ -23,38 +24,30 @@ namespace StreamHouse.Hosting.Clusters;
 /// <summary>Gives each start of a distributed engine a Raft host for its replicas, and the servers' disks as a place for parked objects.</summary>
 /// <param name="host">The settings, the log and the node.</param>
 /// <param name="folder">The data folder. Null if the server holds no replicas.</param>
-/// <param name="tls">TLS between servers, or null.</param>
+/// <param name="tls">The operator's certificates for servers, or null.</param>
 /// <param name="cluster">The node, whose port and secret the replicas share. Null in a fleet.</param>
 internal sealed class QuorumHosting(Surroundings host, DataFolder? folder, ListenerTls? tls, ClusterHost? cluster)
 {
-    /// <summary>The peer port of the last start. Null if the server holds no replicas.</summary>
-    public BoundPeerPort? Port { get; private set; }
+    /// <summary>The peer port and the links of the last start.</summary>
+    public Peering? Peering { get; private set; }
 
-    /// <summary>An agent of a fleet opens its peer port only now, because the secret comes from the metadata.</summary>
-    public async Task<QuorumPorts> OpenAsync(string fleetSecret, IBucket? bucket, Undo undo, CancellationToken ct)
+    /// <summary>A server of a fleet opens its peer port only now, because the secret comes from the metadata.</summary>
+    public async Task<QuorumPorts> OpenAsync(PeerSecret fleetSecret, IBucket? bucket, Undo undo, CancellationToken ct)
     {
-        ClusterSecret secret = cluster?.Secret ?? ClusterSecret.OfFleet(fleetSecret);
-        NodeLinks links = undo.Keep(new NodeLinks(secret, tls));
-        Port = folder is null ? null : cluster?.Port ?? await BoundPeerPort.OpenAsync(host, secret, tls, undo, ct);
-        RaftReplicaHost? replicas = folder is null ? null : CreateReplicas(folder, Port!, links, undo);
+        Peering peering = Peering = cluster?.Peering ?? OpenPeerPort(fleetSecret, undo);
+        RaftReplicaHost? replicas = folder is null ? null : CreateReplicas(folder, peering, undo);
         LocalBroker? started = null;
-        QuorumPorts ports = new(replicas, Parking: null, broker =>
-        {
-            started = broker;
-            ServeTransactions(broker, undo);
-        })
-        {
-            Transactions = links.Streams is { } streams ? new(streams, server => FindPeerPort(started?.Cluster.View, server)) : null,
-        };
+        peering.Older.ReadView = () => started?.Cluster.View;
+        QuorumPorts ports = new(peering, replicas, Parking: null, broker => ServeTransactions(peering, started = broker, undo));
         if (bucket is null)
         {
             return ports;
         }
-        IObjectStore disks = host.Node?.Objects ?? new FleetDisks(links, () => ListHolders(started?.Cluster.View), TimeProvider.System)
+        IObjectStore disks = host.Node?.Objects ?? new FleetDisks(peering.Links, () => ListHolders(started?.Cluster.View), TimeProvider.System)
         {
             FindFactor = () => (started?.Cluster.View as ClusterView)?.Leases.Max(row => row.Replicas?.Wanted.Count) ?? 0,
         };
-        IObjectStore? files = folder is null ? null : host.Node?.Files ?? ServeFiles(folder, Port!, undo);
+        IObjectStore? files = folder is null ? null : host.Node?.Files ?? ServeFiles(folder, peering, undo);
         if (files is not null && host.Settings.Get<BrokerOptions>().AcceptOldMetadata)
         {
             await UnparkBeforeRepairAsync(files, bucket, ct);
@@ -81,20 +74,22 @@ internal sealed class QuorumHosting(Surroundings host, DataFolder? folder, Liste
     private static IEnumerable<(ReplicaHolder, bool)> ListHolders(IClusterView? view) =>
         view?.Holders.Where(h => h.State != HolderState.Lost).Select(h => (h, view.Nodes.Any(n => n.AgentId == h.AgentId))) ?? [];
 
-    private static string? FindPeerPort(IClusterView? view, ClusterNode server) =>
-        view?.Holders.FirstOrDefault(holder => holder.Id == server.Session.Holder)?.Address;
-
-    private void ServeTransactions(LocalBroker broker, Undo undo)
+    private static void ServeTransactions(Peering peering, LocalBroker broker, Undo undo)
     {
-        if (Port?.Port is { } port)
+        peering.Engine = (call, request, ct) => broker.Latch.IsBroken ? null : TransactionCalls.AnswerAsync(broker.Peer, call, request, ct);
+        undo.Add(() =>
         {
-            port.Engine = (kind, request, ct) => broker.Latch.IsBroken ? null : TransactionCalls.Answer(broker.Peer, kind, request, ct);
-            undo.Add(() =>
-            {
-                port.Engine = null;
-                return ValueTask.CompletedTask;
-            });
-        }
+            peering.Engine = null;
+            return ValueTask.CompletedTask;
+        });
+    }
+
+    private Peering OpenPeerPort(PeerSecret secret, Undo undo)
+    {
+        Peering peering = new(new(secret.DeriveKeys(), tls, host.Log), () => secret.Value, host.Logs);
+        undo.Add(peering.DisposeAsync);
+        peering.Listen(PeerOptions.AddressOf(host.Settings));
+        return peering;
     }
 
     // The repair of a fleet's old metadata searches only the bucket. The cluster id is not known yet, so the bucket's marker must confirm it.
@@ -109,19 +104,19 @@ internal sealed class QuorumHosting(Surroundings host, DataFolder? folder, Liste
         }
     }
 
-    private FolderObjectStore ServeFiles(DataFolder folder, BoundPeerPort port, Undo undo)
+    private FolderObjectStore ServeFiles(DataFolder folder, Peering peering, Undo undo)
     {
         FolderObjectStore files = undo.Keep(
             new FolderObjectStore(host.Settings.Get<FolderStoreOptions>() with { Path = folder.PathOf("parked") }, folder.Platform));
         (DriveInfo disk, long reserved) = (new(folder.Path), host.Settings.Get<ClusterOptions>().ReservedBytes);
-        port.Port.Service = new HolderFiles(files, bytes => disk.AvailableFreeSpace - bytes >= reserved);
+        peering.Service = new HolderFiles(files, bytes => disk.AvailableFreeSpace - bytes >= reserved);
         return files;
     }
 
-    private RaftReplicaHost CreateReplicas(DataFolder folder, BoundPeerPort port, NodeLinks links, Undo undo)
+    private RaftReplicaHost CreateReplicas(DataFolder folder, Peering peering, Undo undo)
     {
         ClusterOptions settings = host.Settings.Get<ClusterOptions>();
-        HolderOptions options = new(Settings.ClusterSettings.AddressOf(host.Options, port.Number), folder.PathOf("replicas"))
+        HolderOptions options = new(Settings.ClusterSettings.AddressOf(host.Options, peering.Port), folder.PathOf("replicas"))
         {
             Tick = settings.ReplicaTick,
             Pause = settings.ReplicaPause,
@@ -129,7 +124,7 @@ internal sealed class QuorumHosting(Surroundings host, DataFolder? folder, Liste
             Workers = Math.Clamp(Environment.ProcessorCount / 4, 1, 4),
             Pool = new PoolOptions(FreePages: MemoryPages.Release).Within(ProcessMemory.Bytes),
         };
-        IHostPorts raft = port.Port.CreateRaftPorts(links.Access with { Service = NodePort.ReplicasService, QueueBytesMax = 48 << 20 });
+        IHostPorts raft = peering.CreateRaftPorts(LinkService.Replicas, queueBytesMax: 48 << 20);
 
         // The next file must fit into a small reserve too.
         int fileBytes = (int)Math.Min(16 << 20, settings.ReservedBytes / 16);

@@ -3,7 +3,9 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Partitions;
+using StreamHouse.Hosting.Calling;
 using StreamHouse.Raft.Hosting;
+using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Raft.Hosting.Ports;
 using StreamHouse.Raft.Hosting.Transport;
 using StreamHouse.Replication;
@@ -63,7 +65,7 @@ internal static partial class Rehearsal
     // The first failed connection loads the symbols for its stack trace. One port of this process resets a call, and another refuses one.
     private static async Task LosePeerAsync(CancellationToken ct)
     {
-        using NodeLinks links = new(ClusterSecret.OfFleet("rehearsal"), tls: null);
+        using NodeLinks links = new(LinkTrust.Everybody);
         foreach (bool accepts in (bool[])[true, false])
         {
             using Socket port = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -72,7 +74,7 @@ internal static partial class Rehearsal
             {
                 port.Listen();
             }
-            Task call = links.CallAsync($"{port.LocalEndPoint}", CallNames.Hello, [], ct);
+            Task call = links.CallAsync($"{port.LocalEndPoint}", accepts ? CallNames.Hello : CallNames.Write, [], ct);
             if (accepts)
             {
                 using Socket connection = await port.AcceptAsync(ct);

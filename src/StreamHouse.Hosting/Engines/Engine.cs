@@ -73,10 +73,9 @@ internal sealed class Engine : IAsyncDisposable
     /// <summary>Opens the stores and recovers the node log. A distributed server takes its leases only after <see cref="JoinAsync"/>.</summary>
     /// <param name="folder">The data folder. Null for a server without one.</param>
     /// <param name="host">The settings, the clock and the log.</param>
-    /// <param name="tls">TLS between servers, or null.</param>
     /// <param name="ct">Cancels the start.</param>
     /// <exception cref="StartupException">A store cannot be used. The stores opened before it are closed again.</exception>
-    public static async Task<Engine> StartAsync(DataFolder? folder, Surroundings host, PeerTls? tls, CancellationToken ct)
+    public static async Task<Engine> StartAsync(DataFolder? folder, Surroundings host, CancellationToken ct)
     {
         Relay.RunElsewhere = SpareThreads.Run;
         Undo undo = new();
@@ -85,7 +84,7 @@ internal sealed class Engine : IAsyncDisposable
             ServerStores stores = await (host.OpenStores?.Invoke(ct) ?? (host.Node is { } node
                 ? ServerStores.OpenAsync(node, host.Settings, host.Logs, undo, ct)
                 : ServerStores.OpenAsync(folder, host.Settings, host.Clock, host.Logs, undo, ct)));
-            return await OpenAsync(stores, folder, host, tls, undo, ct);
+            return await OpenAsync(stores, folder, host, undo, ct);
         }
         catch (Exception e)
         {
@@ -129,13 +128,13 @@ internal sealed class Engine : IAsyncDisposable
             membership = membership with { Capacity = 0, IsCold = host.Options.Role == ServerRole.Cold };
         }
         return settings.Get<ServerOptions>().IsDistributed
-            ? LocalBroker.StartSharedAsync(ports with { Peers = new TcpPeerWatch(), PeerCalls = peers }, options, membership, ct)
+            ? LocalBroker.StartSharedAsync(ports with { PeerCalls = peers }, options, membership, ct)
             : settings.Get<PostgresOptions>().Url.Length > 0 ? LocalBroker.StartAloneAsync(ports, options, membership, ct)
             : LocalBroker.StartAsync(ports, options, ct);
     }
 
     private static async Task<Engine> OpenAsync(
-        ServerStores stores, DataFolder? folder, Surroundings host, PeerTls? tls, Undo undo, CancellationToken ct)
+        ServerStores stores, DataFolder? folder, Surroundings host, Undo undo, CancellationToken ct)
     {
         (ServerSettings settings, ILoggerFactory logs, TimeProvider clock) = (host.Settings, host.Logs, host.Clock);
         bool isInFleet = host.Options.IsDistributed;
@@ -152,11 +151,10 @@ internal sealed class Engine : IAsyncDisposable
         SchemaRegistry registry = new(
             stores.Schemas, settings.Get<RegistryOptions>(), isInFleet, metrics.Meter, clock, SourceLinks.ForSchemas(settings, links));
         undo.Add(registry.DisposeAsync);
-        GrpcPeerCalls peers = new(tls, host.Log) { Secret = isInFleet ? new PeerSecret(access).Value : "" };
-        undo.Add(peers.DisposeAsync);
         EngineTracer? tracer = Spans.Source.HasListeners() ? new(Spans.Source, settings.Get<TelemetryOptions>(), clock) : null;
-        QuorumPorts? quorum = host.OpenQuorum is { } open ? await open(peers.Secret, stores.Objects as IBucket, undo, ct) : null;
-        peers.Transactions = quorum?.Transactions;
+        QuorumPorts? quorum = host.OpenQuorum is { } open ? await open(new(access), stores.Objects as IBucket, undo, ct) : null;
+        GrpcPeerCalls peers = new(quorum?.Peering.Tls, host.Log) { Secret = isInFleet ? new PeerSecret(access).Value : "", Links = quorum?.Peering.Links };
+        undo.Add(peers.DisposeAsync);
         BrokerPorts ports = new(
             stores.Metadata, stores.Objects, stores.LogDevice, clock == TimeProvider.System ? LoopClock.Instance : clock, new SystemRandomSource(),
             metrics, logs)
@@ -176,6 +174,7 @@ internal sealed class Engine : IAsyncDisposable
             Links = links,
             LinkedSchemas = registry.Links,
             LinkedMasks = new MaskFollower(access),
+            Peers = quorum is null ? null : new LinkWatch(quorum.Peering.Tls),
             Replicas = quorum?.Replicas,
             Objects = quorum?.Parking ?? stores.Objects,
             CanPark = quorum?.Parking is not null,

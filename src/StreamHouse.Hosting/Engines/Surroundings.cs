@@ -1,5 +1,6 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Hosting.Peers;
 using StreamHouse.Hosting.Stores;
 using StreamHouse.Replication.Nodes;
 using StreamHouse.Services.Settings;
@@ -36,7 +37,7 @@ internal sealed record Surroundings(ServerSettings Settings, ILoggerFactory Logs
     public INodeAdmin? Nodes { get; init; }
 
     /// <summary>Runs at each start of a distributed engine. It gets the secret in the metadata, and the bucket if there is one.</summary>
-    public Func<string, IBucket?, Undo, CancellationToken, Task<QuorumPorts>>? OpenQuorum { get; init; }
+    public Func<PeerSecret, IBucket?, Undo, CancellationToken, Task<QuorumPorts>>? OpenQuorum { get; init; }
 
     /// <summary>Ends the process with an exit code, after a failure of the engine or a stop that hangs. Null for a server in another program.</summary>
     public Action<int>? EndProcess { get; init; }

@@ -10,6 +10,8 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Hosting.Release060;
+using StreamHouse.Replication.Ports;
 using StreamHouse.Rpc.Errors;
 using StreamHouse.Rpc.Peer.V1;
 using StreamHouse.Rpc.Wire;
@@ -19,10 +21,10 @@ using StreamHouse.Services.Listening;
 namespace StreamHouse.Hosting.Peers;
 
 /// <summary>
-/// Calls other servers of the fleet: with TLS at their port for other servers, otherwise at their gRPC port. Keeps a few connections to each server,
-/// and closes idle ones.
+/// Calls other servers of the fleet at their peer port. A server of 0.6.0 may have none, and then gets clear text at its gRPC port. Keeps a few
+/// connections to each server, and closes idle ones.
 /// </summary>
-/// <param name="tls">TLS between servers. Null for clear text.</param>
+/// <param name="tls">TLS between servers. Null for a server that has no peer port.</param>
 /// <param name="log">The log.</param>
 internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRelayedCalls, IReportingPeers, IAsyncDisposable
 {
@@ -43,6 +45,7 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
 
     private readonly ConcurrentDictionary<Guid, Peer> _peers = new();
     private readonly ByteString _sender = ByteString.CopyFrom(Guid.NewGuid().ToByteArray(bigEndian: true));
+    private readonly TransactionCalls? _transactions;
     private volatile Detours? _detours;
 
     /// <summary>Proves to the other servers that this one belongs to the fleet. See <see cref="PeerSecret"/>.</summary>
@@ -55,7 +58,10 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>A cheaper way for claims and markers. Null if there is none.</summary>
-    public TransactionCalls? Transactions { get; set; }
+    public INodeLinks? Links
+    {
+        init => _transactions = value is null ? null : new(value, server => _detours?.NoteSilence(server.Incarnation));
+    }
 
     /// <summary>The number of open streams of appends, to all servers.</summary>
     public int OpenStreams => _peers.Sum(static p => p.Value.OpenStreams);
@@ -238,7 +244,7 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
         return ValueTask.CompletedTask;
     }
 
-    private TransactionCalls? StreamsTo(ClusterNode server) => _detours?.FindRelay(server) is null ? Transactions : null;
+    private TransactionCalls? StreamsTo(ClusterNode server) => _detours?.FindRelay(server) is null ? _transactions : null;
 
     private Task<T> AskAsync<T>(
         ClusterNode leader, Func<Rpc.Peer.V1.PeerService.PeerServiceClient, AsyncUnaryCall<T>> ask, CancellationToken ct = default) =>
@@ -288,18 +294,21 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
     private Rpc.Peer.V1.PeerService.PeerServiceClient ClientOf(ClusterNode server, ClusterNode? relay) =>
         relay is null ? Require(server).Client : Require(relay).RelayTo(server.Incarnation);
 
-    private string? FindAddress(ClusterNode node) => node.Session.Endpoints.GetValueOrDefault(tls is null ? BoundListener.Grpc : BoundListener.Peers);
+    private string? FindAddress(ClusterNode node) =>
+        node.Session.Endpoints.GetValueOrDefault(TlsFor(node) is null ? BoundListener.Grpc : BoundListener.Peers);
+
+    private PeerTls? TlsFor(ClusterNode node) => tls is { HasAuthority: true } || node.Session.Endpoints.ContainsKey(BoundListener.Peers) ? tls : null;
 
     private Peer Require(ClusterNode node) => Find(node) ?? throw new BrokerException(BrokerErrorCode.NotLeader, ExplainNoAddress(node));
 
-    private string ExplainNoAddress(ClusterNode node) => tls is null
+    private string ExplainNoAddress(ClusterNode node) => TlsFor(node) is null
         ? $"{node.Describe()} has no gRPC address."
         : $"{node.Describe()} has no certificate for connections between servers. Set Peers:TlsCertificatePath there, too.";
 
     private Peer? Find(ClusterNode node) =>
         _peers.TryGetValue(node.Incarnation, out Peer? known) ? known
         : FindAddress(node) is { } address
-            ? _peers.GetOrAdd(node.Incarnation, _ => new Peer(address, tls, Secret, log, _sender, IdleMax / 2, ConnectTimeout))
+            ? _peers.GetOrAdd(node.Incarnation, _ => new Peer(address, TlsFor(node), Secret, log, _sender, IdleMax / 2, ConnectTimeout))
         : null;
 
     /// <summary>The connections to one server.</summary>

@@ -1,53 +1,73 @@
 using System.Net;
-using System.Security.Authentication;
-using Grpc.Core;
-using StreamHouse.FrontEnds.Grpc.Security;
-using StreamHouse.Rpc.Tls;
+using System.Net.Security;
+using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Services.Logs;
-using StreamHouse.Services.Security.Web;
 using StreamHouse.Services.Tls;
 
 namespace StreamHouse.Hosting.Peers;
 
-/// <summary>Connects to other servers with TLS, and refuses those that come without it.</summary>
-internal sealed class PeerTls(ListenerTls tls, ILogger log)
+/// <summary>No connection to another server was made.</summary>
+internal sealed class LinkException(string address, LinkFailure failure) : IOException($"No connection to {address}: {failure.Reason.TrimEnd('.')}.")
 {
-    /// <summary>The path of the requests of other servers.</summary>
-    private const string Requests = "/streamhouse.peer.v1.PeerService/{method}";
+    public LinkFault Fault => failure.Fault;
+}
 
+/// <summary>TLS between servers. Their certificates come from the shared secret, unless the operator has given them others. Thread-safe.</summary>
+/// <param name="keys">Come from the secret.</param>
+/// <param name="certificates">The operator's certificates, or null.</param>
+/// <param name="log">Gets the refusals.</param>
+internal sealed class PeerTls(LinkKeys keys, ListenerTls? certificates, ILogger log) : LinkTrust(keys)
+{
     private readonly LogThrottle _failed = new(TimeProvider.System);
+    private readonly LogThrottle _refused = new(TimeProvider.System);
 
-    /// <summary>Refuses requests of other servers at a port without TLS.</summary>
-    public void RefuseInClearText(IEndpointRouteBuilder endpoints) => endpoints.MapPost(Requests, context =>
+    /// <summary>Whether the operator has given this server a certificate.</summary>
+    public bool HasAuthority => certificates is not null;
+
+    /// <summary>Takes a URL, or a host and a port.</summary>
+    public static DnsEndPoint EndPointOf(string address)
     {
-        tls.LogRefusal(
-            new IPEndPoint(context.Connection.RemoteIpAddress ?? IPAddress.None, context.Connection.RemotePort),
-            "it uses the gRPC port, without a certificate");
-        GrpcGate.Refuse(
-            context, StatusCode.Unauthenticated, "This server accepts other servers only with a certificate. Set Peers:TlsCertificatePath on both.");
-        return Task.CompletedTask;
-    }).WithMetadata(new WithoutLogin());
+        Uri uri = new(address.Contains("://", StringComparison.Ordinal) ? address : $"tcp://{address}");
+        return new(uri.IdnHost, uri.Port);
+    }
 
-    /// <summary>Connects to another server. For <see cref="SocketsHttpHandler.ConnectCallback"/>.</summary>
-    /// <exception cref="IOException">The server does not belong to the fleet, or does not respond.</exception>
-    public ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken ct) => ConnectAsync(context.DnsEndPoint, ct);
+    public override SslServerAuthenticationOptions ForServer(Action<LinkFailure> onRefused) =>
+        certificates?.ForServer(reason => onRefused(new(LinkFault.Untrusted, reason))) ?? base.ForServer(onRefused);
 
-    /// <summary>Connects to the port that another server has for servers.</summary>
-    public async ValueTask<Stream> ConnectAsync(DnsEndPoint address, CancellationToken ct)
+    public override SslClientAuthenticationOptions ForClient(string host, Action<LinkFailure> onRefused) =>
+        certificates?.ForPeer(host, reason => onRefused(new(LinkFault.Untrusted, reason))) ?? base.ForClient(host, onRefused);
+
+    public override void NoteRefusal(IPEndPoint remote, LinkFailure failure)
     {
-        string? refusal = null;
-        try
+        if (failure.Fault == LinkFault.Untrusted)
         {
-            return await TlsConnector.OpenAsync(address, tls.ForPeer(address.Host, reason => refusal = reason), ct);
+            certificates?.OnRefused?.Invoke(remote.Address, failure.Reason);
         }
-        catch (Exception e) when (e is AuthenticationException or IOException)
+        if (_refused.TryEnter())
         {
-            string reason = refusal ?? $"the TLS handshake failed: {(e.InnerException ?? e).Message}";
-            if (_failed.TryEnter())
-            {
-                log.NoPeerConnection($"{address.Host}:{address.Port}", reason);
-            }
-            throw new IOException($"{address.Host}:{address.Port} is not accepted as a server of this fleet: {reason}.", e);
+            log.PeerRefused(remote, failure.Reason);
         }
+    }
+
+    /// <summary>Connects to another server for gRPC. For <see cref="SocketsHttpHandler.ConnectCallback"/>.</summary>
+    /// <exception cref="LinkException">The server does not belong to the fleet, or does not respond.</exception>
+    public ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken ct) =>
+        ConnectAsync(context.DnsEndPoint, [SslApplicationProtocol.Http2], ct);
+
+    /// <summary>Connects to the peer port of another server.</summary>
+    public async ValueTask<Stream> ConnectAsync(DnsEndPoint address, List<SslApplicationProtocol> protocols, CancellationToken ct)
+    {
+        (LinkTls? tls, LinkFailure? failure) = await this.ConnectAsync(address, protocols, blocks: false, ct);
+        if (tls is not null)
+        {
+            return tls;
+        }
+        ct.ThrowIfCancellationRequested();
+        string name = $"{address.Host}:{address.Port}";
+        if (failure!.Fault is LinkFault.Untrusted or LinkFault.OtherSecret && _failed.TryEnter())
+        {
+            log.NoPeerConnection(name, failure.Reason);
+        }
+        throw new LinkException(name, failure);
     }
 }

@@ -1,6 +1,8 @@
 using StreamHouse.Broker.Remote;
 using StreamHouse.Contracts;
 using StreamHouse.FrontEnds.Grpc;
+using StreamHouse.Hosting.Release060;
+using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Services.Features;
 using StreamHouse.Services.Listening;
 using StreamHouse.Services.Metrics;
@@ -9,19 +11,20 @@ using StreamHouse.Services.Settings;
 
 namespace StreamHouse.Hosting.Peers;
 
-/// <summary>Registers the calls between the servers of a fleet. With TLS they have a port of their own, otherwise they use the gRPC port.</summary>
+/// <summary>Registers the calls between the servers of a fleet. They have a port of their own.</summary>
 internal static class PeersFeature
 {
     public static ServerBuilder AddPeers(this ServerBuilder server) => server
         .AddSettings(OptionSection.Of<PeerOptions>("Peers"))
-        .AddListener((settings, tls) => tls.Peers is null ? null : server.PlanWeb(PortOf(settings, tls), static limits => limits.Peers))
+        .AddListener((settings, tls) =>
+            settings.Get<ServerOptions>().IsDistributed ? server.PlanWeb(PortOf(settings, tls), static _ => LinkPort.ConnectionsMax) : null)
         .AddToPort(BoundListener.Grpc, new WebModule { Register = Register, Map = MapAtGrpcPort })
         // The consoles of other servers call the API here.
         .AddToPort(BoundListener.Peers, GrpcFeature.Api)
-        .AddToPort(BoundListener.Peers, new WebModule { Register = Register, Map = Map });
+        .AddToPort(BoundListener.Peers, new WebModule { Register = Register, Map = static app => Map(app) });
 
     private static PlannedPort PortOf(ServerSettings settings, ServerTls tls) => new(
-        BoundListener.Peers, "peer", "--set Peers:Port", new(settings.Get<ServerOptions>().BindAddress, settings.Get<PeerOptions>().Port), FrontEnd.Grpc)
+        BoundListener.Peers, PeerOptions.PortName, PeerOptions.PortFlag, PeerOptions.AddressOf(settings), FrontEnd.Grpc)
     {
         Name = "The port for other servers",
         Tls = tls.Peers,
@@ -38,20 +41,17 @@ internal static class PeersFeature
 
     private static void MapAtGrpcPort(WebApplication app)
     {
-        if (app.Services.GetService<PeerTls>() is { } tls)
+        if (app.Services.GetService<Peering>() is { } peering)
         {
-            tls.RefuseInClearText(app);
-        }
-        else if (app.Services.GetService<PeerService>() is not null)
-        {
-            Map(app);
+            ClearTextPeers.Guard(Map(app), peering);
         }
     }
 
-    private static void Map(WebApplication app)
+    private static IEndpointConventionBuilder Map(WebApplication app)
     {
         IEndpointConventionBuilder endpoints = app.MapGrpcService<PeerService>();
         app.Services.GetRequiredService<PeerRelay>().AddTo(endpoints);
         new PeerSecret(app.Services.GetRequiredService<AccessControl>()).Guard(endpoints, app.Services.GetRequiredService<IBroker>().Cluster);
+        return endpoints;
     }
 }

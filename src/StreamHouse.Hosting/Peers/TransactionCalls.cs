@@ -3,30 +3,32 @@ using StreamHouse.Broker.Remote;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Hosting.Calling;
+using StreamHouse.Hosting.Release060;
 using StreamHouse.Replication.Calls;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Rpc.Peer.V1;
 
 namespace StreamHouse.Hosting.Peers;
 
-/// <summary>Carries claims and markers over call streams, in the messages of their gRPC methods. A null task means that the call was not sent.</summary>
-/// <param name="streams">The streams.</param>
-/// <param name="findAddress">Returns the peer port of a server. Null if it has none.</param>
-internal sealed class TransactionCalls(CallStreams streams, Func<ClusterNode, string?> findAddress)
+/// <summary>Carries claims and markers over links, in the messages of their gRPC methods. A null task means that the server knows no links.</summary>
+/// <param name="links">The links.</param>
+/// <param name="onSilence">Learns of a server that has not answered.</param>
+internal sealed class TransactionCalls(INodeLinks links, Action<ClusterNode> onSilence)
 {
+    // The names are part of the wire format.
+    public const string Claim = "claim";
+    public const string Marker = "marker";
+
     /// <summary>See <see cref="CallHandler"/>.</summary>
-    public static Task<PooledBytes>? Answer(PeerRequests peer, CallKind kind, ReadOnlyMemory<byte> request, CancellationToken ct) => kind switch
-    {
-        CallKind.Claim => ClaimAsync(peer, ClaimRequest.Parser.ParseFrom(request.Span), ct),
-        CallKind.Marker => WriteMarkerAsync(peer, WriteMarkerRequest.Parser.ParseFrom(request.Span), ct),
-        _ => null,
-    };
+    public static Task<PooledBytes> AnswerAsync(PeerRequests peer, string call, ReadOnlyMemory<byte> request, CancellationToken ct) => call == Claim
+        ? ClaimAsync(peer, ClaimRequest.Parser.ParseFrom(request.Span), ct)
+        : WriteMarkerAsync(peer, WriteMarkerRequest.Parser.ParseFrom(request.Span), ct);
 
     public Task<ClaimResponse>? TryClaim(ClusterNode coordinator, ClaimRequest request, TimeSpan limit, CancellationToken ct) =>
-        TryAsk(coordinator, CallKind.Claim, request, ClaimResponse.Parser, limit, ct);
+        OlderServers.FindLinks(coordinator) is { } address ? AskAsync(coordinator, address, Claim, request, ClaimResponse.Parser, limit, ct) : null;
 
     public Task<WriteMarkerResponse>? TryWriteMarker(ClusterNode leader, WriteMarkerRequest request, TimeSpan limit, CancellationToken ct) =>
-        TryAsk(leader, CallKind.Marker, request, WriteMarkerResponse.Parser, limit, ct);
+        OlderServers.FindLinks(leader) is { } address ? AskAsync(leader, address, Marker, request, WriteMarkerResponse.Parser, limit, ct) : null;
 
     private static async Task<PooledBytes> ClaimAsync(PeerRequests peer, ClaimRequest request, CancellationToken ct) =>
         Replies.OfBytes(new ClaimResponse { Number = await peer.ClaimAsync(PeerMessages.Of(request), ct) }.ToByteArray());
@@ -37,23 +39,24 @@ internal sealed class TransactionCalls(CallStreams streams, Func<ClusterNode, st
         return Replies.OfBytes(default);
     }
 
-    private static async Task<T> ReadAsync<T>(ClusterNode server, Task<PooledBytes> call, MessageParser<T> parser, TimeSpan limit)
+    private async Task<T> AskAsync<T>(
+        ClusterNode server, string url, string call, IMessage request, MessageParser<T> parser, TimeSpan limit, CancellationToken ct)
         where T : IMessage<T>
     {
+        using var late = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        late.CancelAfter(limit);
         try
         {
-            using PooledBytes reply = Replies.Open(await call.WaitAsync(limit));
+            using PooledBytes reply = Replies.Open(await links.CallAsync(url["https://".Length..], call, [request.ToByteArray()], late.Token));
             return parser.ParseFrom(reply.Memory.Span);
         }
         catch (Exception e) when (e is not BrokerException)
         {
+            if (!ct.IsCancellationRequested)
+            {
+                onSilence(server);
+            }
             throw new BrokerException(BrokerErrorCode.TimedOut, $"{server.Describe()} has not answered: {e.Message}", e);
         }
     }
-
-    private Task<T>? TryAsk<T>(ClusterNode server, CallKind kind, IMessage request, MessageParser<T> parser, TimeSpan limit, CancellationToken ct)
-        where T : IMessage<T> =>
-        findAddress(server) is { } address && streams.TryCall(address, kind, [request.ToByteArray()], ct) is { } call
-            ? ReadAsync(server, call, parser, limit)
-            : null;
 }

@@ -6,6 +6,7 @@ using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Recovery;
 using StreamHouse.Hosting.Stores;
 using StreamHouse.Services.Features;
+using StreamHouse.Services.Listening;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Audit;
 using StreamHouse.Services.Security.Logins;
@@ -33,7 +34,8 @@ internal sealed class SecurityStart(AccessControl access, ServerSettings setting
     /// <exception cref="StartupException">A listener is unprotected.</exception>
     public void CheckProtection(IEnumerable<PlannedPort> listeners)
     {
-        string[] open = [.. listeners.Where(l => !IPAddress.IsLoopback(l.Address.Address) && l.Tls is not { RequiresCertificate: true })
+        string[] open = [.. listeners.Where(l => l.Protocol != BoundListener.Peers)
+            .Where(l => !IPAddress.IsLoopback(l.Address.Address) && l.Tls is not { RequiresCertificate: true })
             .Select(l => $"{l.Kind} at {l.Address}")];
         if (open.Length > 0 && !access.HasLogins && !access.Options.AllowAnonymous)
         {

@@ -44,17 +44,16 @@ internal sealed class ServerStart(Surroundings host)
             _file = StartFile.Read(host.Options.Apply, host.Logs.CreateLogger("StreamHouse.Apply"));
             ServerTls tls = _undo.Keep(new ServerTls(host.Settings, host.Clock, host.Log));
             Listeners listeners = new(features.Plan(host.Settings, tls));
-            PeerTls? peerTls = tls.Peers is null ? null : new PeerTls(tls.Peers, host.Log);
             _cluster = host.Options.IsCluster ? CreateCluster(tls) : null;
             DataFolder? folder = await OpenFolderAsync(ct);
             await _patience.RunAsync(listeners.CheckPortsAsync, ct);
             await JoinClusterAsync(folder, ct);
             await PrepareReplicasAsync(folder, tls, ct);
-            Engine engine = await StartEngineAsync(folder, peerTls, ct);
+            Engine engine = await StartEngineAsync(folder, ct);
             _undo.Add(listeners.DisposeAsync);
             server = new RunningServer(host, engine, listeners, tls, EndpointsFile.Of(host.Options, folder), _undo);
             SecurityStart security = await PrepareSecurityAsync(engine, folder, listeners.Ports);
-            IReadOnlyList<BoundListener> bound = await ListenAsync(engine, folder, listeners, peerTls, ct);
+            IReadOnlyList<BoundListener> bound = await ListenAsync(engine, folder, listeners, ct);
             await security.RecordRestoreAsync(engine.Broker.Recovery);
             await security.FinishAsync(host.Output, CancellationToken.None);
             _undo.Add(new LinkLoops(engine, host).DisposeAsync);
@@ -86,7 +85,7 @@ internal sealed class ServerStart(Surroundings host)
     {
         try
         {
-            return await UploadAsync(await StartEngineAsync(await OpenFolderAsync(ct), tls: null, ct), ct);
+            return await UploadAsync(await StartEngineAsync(await OpenFolderAsync(ct), ct), ct);
         }
         finally
         {
@@ -109,7 +108,7 @@ internal sealed class ServerStart(Surroundings host)
         }
     }
 
-    private ClusterHost CreateCluster(ServerTls tls) => new(host, ClusterSecret.Read(host.Settings.Get<PeerOptions>().SecretPath), tls.Peers, _undo);
+    private ClusterHost CreateCluster(ServerTls tls) => new(host, SecretFile.Read(host.Settings.Get<PeerOptions>().SecretPath), tls.Peers, _undo);
 
     // The engine needs metadata and objects, so the node runs first. Its wait for the others does not shorten the engine's.
     private async Task JoinClusterAsync(DataFolder? folder, CancellationToken ct)
@@ -120,7 +119,6 @@ internal sealed class ServerStart(Surroundings host)
         }
         if (folder is not null)
         {
-            await _patience.RunAsync(() => BoundPeerPort.CheckAsync(host), ct);
             await DrainSingleServerAsync(folder, ct);
         }
         ReplicatedNode node = await _cluster.StartAsync(folder, ct);
@@ -137,7 +135,6 @@ internal sealed class ServerStart(Surroundings host)
         if (folder is null && host.Settings.Get<ClusterOptions>().HoldsReplicas)
         {
             folder = await LockFolderAsync(ct);
-            await _patience.RunAsync(() => BoundPeerPort.CheckAsync(host), ct);
         }
         _quorum = new(host, folder, tls.Peers, _cluster);
         host = host with { OpenQuorum = _quorum.OpenAsync };
@@ -152,7 +149,7 @@ internal sealed class ServerStart(Surroundings host)
         }
         host.Log.DrainsForGrowth();
         Surroundings single = new(host.Settings.With(host.Options with { Mode = ServerMode.Unified, Role = ServerRole.All }), host.Logs);
-        await using Engine engine = await _patience.RunAsync(() => Engine.StartAsync(folder, single, tls: null, ct), ct);
+        await using Engine engine = await _patience.RunAsync(() => Engine.StartAsync(folder, single, ct), ct);
         await engine.Broker.StopAsync(uploadNodeLog: true, ct);
         ct.ThrowIfCancellationRequested();
         if (engine.Broker.Failed.IsCompleted)
@@ -231,9 +228,9 @@ internal sealed class ServerStart(Surroundings host)
     private async Task<DataFolder> LockFolderAsync(CancellationToken ct) =>
         _undo.Keep(await _patience.RunAsync(() => Task.FromResult(DataFolder.Open(host.Options.DataDir, host.Options.Platform)), ct));
 
-    private async Task<Engine> StartEngineAsync(DataFolder? folder, PeerTls? tls, CancellationToken ct)
+    private async Task<Engine> StartEngineAsync(DataFolder? folder, CancellationToken ct)
     {
-        Engine engine = await _patience.RunAsync(() => Engine.StartAsync(folder, host, tls, ct), ct);
+        Engine engine = await _patience.RunAsync(() => Engine.StartAsync(folder, host, ct), ct);
         _undo.Add(engine.DisposeAsync);
         return engine;
     }
@@ -249,8 +246,7 @@ internal sealed class ServerStart(Surroundings host)
         return security;
     }
 
-    private async Task<IReadOnlyList<BoundListener>> ListenAsync(
-        Engine engine, DataFolder? folder, Listeners listeners, PeerTls? peerTls, CancellationToken ct)
+    private async Task<IReadOnlyList<BoundListener>> ListenAsync(Engine engine, DataFolder? folder, Listeners listeners, CancellationToken ct)
     {
         TaskCompletionSource joining = new(TaskCreationOptions.RunContinuationsAsynchronously);
         ServerIdentity identity = new(folder?.Path)
@@ -263,7 +259,7 @@ internal sealed class ServerStart(Surroundings host)
         };
         try
         {
-            await ListenAndJoinAsync(engine, identity, listeners, peerTls, ct);
+            await ListenAndJoinAsync(engine, identity, listeners, ct);
             return identity.Listeners;
         }
         finally
@@ -272,11 +268,12 @@ internal sealed class ServerStart(Surroundings host)
         }
     }
 
-    private async Task ListenAndJoinAsync(Engine engine, ServerIdentity identity, Listeners listeners, PeerTls? peerTls, CancellationToken ct)
+    private async Task ListenAndJoinAsync(Engine engine, ServerIdentity identity, Listeners listeners, CancellationToken ct)
     {
         ConnectionLimits connections = FitConnections();
+        Peering? peering = _quorum?.Peering;
         identity.Listeners = await listeners.StartAsync(
-            PartsOf(engine).Add(identity).Add(_quorum?.Port?.EnginePort).Add(peerTls).Add(peerTls is null ? connections : connections.WithPeers()));
+            PartsOf(engine).Add(identity).Add(peering).Add(peering?.Grpc).Add(peering is null ? connections : connections.BesidePeers()));
         ServerTls.ObserveExpiry(engine.Metrics.Meter, identity.Listeners);
         if (host.Options.IsDistributed)
         {

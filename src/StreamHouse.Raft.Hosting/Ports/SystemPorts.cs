@@ -1,16 +1,19 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography;
-using Microsoft.AspNetCore.Builder;
 using StreamHouse.Raft.Hosting.Identity;
+using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Raft.Hosting.Loops;
 using StreamHouse.Raft.Hosting.Transport;
 
 namespace StreamHouse.Raft.Hosting.Ports;
 
-/// <summary>Real threads, the system's clock, gRPC streams, and a port of the host's own.</summary>
-/// <param name="access">Proves this node to its peers. Null for clear text without a secret.</param>
+/// <summary>Real threads, the system's clock, links, and a port of the host's own.</summary>
+/// <param name="access">Proves the nodes to each other. Null if they need no proof.</param>
 internal class SystemPorts(PeerAccess? access = null) : IHostPorts
 {
+    private readonly PeerAccess _access = access ?? new(LinkTrust.Everybody);
+
     public TimeProvider Clock => TimeProvider.System;
 
     public void FillRandom(Span<byte> bytes) => RandomNumberGenerator.Fill(bytes);
@@ -19,32 +22,22 @@ internal class SystemPorts(PeerAccess? access = null) : IHostPorts
         new ThreadLoop($"raft {kind.ToString().ToLowerInvariant()}", step);
 
     public IPeerLink CreateLink(EndPoint address, Lane lane, Greeting greeting, ITransportEvents events) =>
-        new PeerLink(address, lane, greeting, events) { Access = access };
+        new PeerLink(address, lane, greeting, events, _access);
 
     public virtual async Task<IAsyncDisposable> ListenAsync(RaftHostOptions options, ITransportEvents events, CancellationToken ct)
     {
-        int frameBytesMax = PeerProtocol.FrameBytesMax(Math.Max(options.EntryBytesMax, options.SnapshotBytesMax));
-        WebApplication server = PeerListener.Create(options.Listen, frameBytesMax, events);
-        OwnPort port = new(server);
+        LinkPort port = new(_access.Trust);
+        int frameBytesMax = LinkQueue.FrameBytesMax(Math.Max(options.EntryBytesMax, options.SnapshotBytesMax));
+        IncomingLinks links = new(port, _access.Service, events, frameBytesMax) { OnDisposed = port.Dispose };
         try
         {
-            await server.StartAsync(ct);
-            return port;
+            port.Start(options.Listen);
+            return links;
         }
-        catch
+        catch (SocketException e)
         {
-            await port.DisposeAsync();
-            throw;
-        }
-    }
-
-    private sealed class OwnPort(WebApplication server) : IAsyncDisposable
-    {
-        public async ValueTask DisposeAsync()
-        {
-            // The streams of the peers never end by themselves, so the server must not wait for them.
-            await server.StopAsync(new CancellationToken(canceled: true));
-            await server.DisposeAsync();
+            await links.DisposeAsync();
+            throw new IOException($"The address {options.Listen} cannot be bound: {e.Message}", e);
         }
     }
 }

@@ -1,3 +1,4 @@
+using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Raft.Hosting.Pooling;
 
 namespace StreamHouse.Raft.Hosting.Transport;
@@ -10,7 +11,10 @@ namespace StreamHouse.Raft.Hosting.Transport;
 /// <param name="abort">Ends the connection after a failed send.</param>
 internal sealed class LinkQueue(long bytesMax, Func<ReadOnlyMemory<byte>, ValueTask> send, Func<List<ArraySegment<byte>>, Task> sendPieces, Action abort)
 {
-    public const int LengthBytes = sizeof(int);
+    public const int LengthBytes = Link.LengthBytes;
+
+    /// <summary>The usual limit of a queue.</summary>
+    public const int BytesMax = 8 << 20;
 
     /// <summary>A larger buffer is dropped after its frame.</summary>
     public const int KeptBytesMax = 4 << 20;
@@ -31,6 +35,9 @@ internal sealed class LinkQueue(long bytesMax, Func<ReadOnlyMemory<byte>, ValueT
     private long _laterBytes;
     private bool _isSending;
     private bool _isClosed;
+
+    /// <summary>A queue takes one more message while it is below its limit. An append has at most 1 MiB, unless it has a single entry.</summary>
+    public static int FrameBytesMax(int itemBytesMax) => BytesMax + itemBytesMax + (2 << 20);
 
     public bool TryAdd<T>(in T item)
         where T : struct, IOutgoing
@@ -53,12 +60,11 @@ internal sealed class LinkQueue(long bytesMax, Func<ReadOnlyMemory<byte>, ValueT
         }
     }
 
-    /// <param name="evenIfEmpty">Makes an idle connection send a frame without items.</param>
-    public void Flush(bool evenIfEmpty = false)
+    public void Flush()
     {
         lock (_lock)
         {
-            if (_isSending || (_next.Bytes == 0 && !evenIfEmpty))
+            if (_isSending || _next.Bytes == 0)
             {
                 return;
             }
@@ -88,7 +94,7 @@ internal sealed class LinkQueue(long bytesMax, Func<ReadOnlyMemory<byte>, ValueT
     {
         try
         {
-            for (bool isFirst = true; TryTake(isFirst); isFirst = false)
+            while (TryTake())
             {
                 await SendAsync(_sent.Finish()).ConfigureAwait(false);
                 _sent.Clear();
@@ -110,7 +116,7 @@ internal sealed class LinkQueue(long bytesMax, Func<ReadOnlyMemory<byte>, ValueT
         return new(sendPieces(pieces));
     }
 
-    private bool TryTake(bool evenIfEmpty)
+    private bool TryTake()
     {
         lock (_lock)
         {
@@ -121,7 +127,7 @@ internal sealed class LinkQueue(long bytesMax, Func<ReadOnlyMemory<byte>, ValueT
                 EntrySlab.ReleaseAll(item.Entries);
             }
             (_sent, _next) = (_next, _sent);
-            return _isSending = evenIfEmpty || _sent.Bytes > 0;
+            return _isSending = _sent.Bytes > 0;
         }
     }
 }

@@ -1,21 +1,21 @@
 using System.Net;
+using StreamHouse.Raft.Hosting.Identity;
+using StreamHouse.Raft.Hosting.Links;
 
 namespace StreamHouse.Raft.Hosting.Transport;
 
-/// <summary>How a node proves itself to a port that its application guards.</summary>
-/// <param name="Header">The name of a request header.</param>
-/// <param name="Secret">Its value.</param>
-internal sealed record PeerAccess(string Header, string Secret)
+/// <summary>Runs a stream to a peer that speaks no links, until it ends. Returns the peer's refusal, or null.</summary>
+/// <param name="open">Gets the stream's queue when the peer has accepted it.</param>
+internal delegate Task<Refusal?> OtherStream(EndPoint address, Lane lane, Greeting greeting, Action<LinkQueue> open, CancellationToken ct);
+
+/// <summary>How a host reaches its peers.</summary>
+/// <param name="Trust">Proves the nodes to each other.</param>
+/// <param name="Service">Hosts that share a port have different ones.</param>
+internal sealed record PeerAccess(LinkTrust Trust, LinkService Service = LinkService.Raft)
 {
-    /// <summary>The gRPC service. Hosts that share a port have different ones.</summary>
-    public string Service { get; init; } = PeerProtocol.Service;
+    /// <summary>See <see cref="LinkQueue.BytesMax"/>.</summary>
+    public long QueueBytesMax { get; init; } = LinkQueue.BytesMax;
 
-    /// <summary>The host's number at a port that takes <see cref="PlainStreams"/>, or null. They are never encrypted.</summary>
-    public byte? PlainHost { get; init; }
-
-    /// <summary>See <see cref="PeerProtocol.QueueBytesMax"/>.</summary>
-    public long QueueBytesMax { get; init; } = PeerProtocol.QueueBytesMax;
-
-    /// <summary>Encrypts a new connection, or throws <see cref="IOException"/>. Null for clear text.</summary>
-    public Func<Stream, EndPoint, CancellationToken, Task<Stream>>? Encrypt { get; init; }
+    /// <summary>Null if all peers speak links.</summary>
+    public OtherStream? Other { get; init; }
 }

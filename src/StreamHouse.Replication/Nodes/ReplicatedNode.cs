@@ -52,6 +52,9 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
 
     public INodeAdmin Admin { get; }
 
+    /// <summary>The nodes of the cluster, as far as this process knows them.</summary>
+    public Roster? Roster => _book.Roster;
+
     /// <summary>Whether this node leads the metadata. Its own file then has every completed write.</summary>
     public bool LeadsMetadata => _replica?.Tenure is not null;
 

@@ -43,7 +43,7 @@ internal sealed class StoresCheck(ServerSettings settings, TextWriter output)
         StoreFinding secret = new("secret", StoreVerdict.Holds, "The file can be read, and is long enough.");
         try
         {
-            ClusterSecret.Read(settings.Get<PeerOptions>().SecretPath);
+            SecretFile.Read(settings.Get<PeerOptions>().SecretPath);
         }
         catch (StartupException e)
         {

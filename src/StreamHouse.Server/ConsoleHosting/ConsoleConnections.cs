@@ -1,4 +1,4 @@
-using System.Net;
+using System.Net.Security;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Hosting.Peers;
 using StreamHouse.Rpc.Tls;
@@ -25,19 +25,13 @@ internal sealed class ConsoleConnections(ServerIdentity identity, ICluster clust
         Uri server = context.InitialRequestMessage.RequestUri!;
         if (peers is null || IsAt(OwnAddress, server))
         {
-            return await TlsConnector.OpenAsync(EndPointOf(OwnAddress), Own.Tls!.ForItself(), ct);
+            return await TlsConnector.OpenAsync(PeerTls.EndPointOf(OwnAddress), Own.Tls!.ForItself(), ct);
         }
         string address = cluster.View?.Nodes.Select(node => node.Session.Endpoints)
             .FirstOrDefault(endpoints => IsAt(endpoints.GetValueOrDefault(BoundListener.Grpc), server))?.GetValueOrDefault(BoundListener.Peers)
-            ?? throw new IOException($"{server.Authority} is not a server of this fleet, or has no certificate for other servers.");
-        return await peers.ConnectAsync(EndPointOf(address), ct);
+            ?? throw new IOException($"{server.Authority} is not a server of this fleet.");
+        return await peers.ConnectAsync(PeerTls.EndPointOf(address), [SslApplicationProtocol.Http2], ct);
     }
 
     private static bool IsAt(string? address, Uri server) => address is not null && new Uri(address).Authority == server.Authority;
-
-    private static DnsEndPoint EndPointOf(string address)
-    {
-        Uri uri = new(address);
-        return new DnsEndPoint(uri.IdnHost, uri.Port);
-    }
 }

@@ -27,7 +27,7 @@ internal static class ConsoleFeature
         services.AddSingleton(new OwnHosts(console.Hosts));
         if (console.Enabled ?? (IPAddress.IsLoopback(parts.Settings.Get<ServerOptions>().BindAddress) || access.HasLogins))
         {
-            ConsoleConnections connections = new(parts.Get<ServerIdentity>(), parts.Get<IBroker>().Cluster, parts.Find<PeerTls>());
+            ConsoleConnections connections = new(parts.Get<ServerIdentity>(), parts.Get<IBroker>().Cluster, parts.Find<Peering>()?.Tls);
             ConsoleHost host = new(access, console, connections, parts.Get<AuditTopic>().Name)
             {
                 HasNodes = parts.Find<INodeAdmin>() is not null,

@@ -24,9 +24,10 @@ internal sealed class WebPort(PlannedPort port, int connectionsMax, WebModule[] 
 
     public async Task<IReadOnlyList<IPEndPoint>> StartAsync()
     {
-        if (parts.Find<SharedPort>() is { } shared && shared.Protocol == port.Protocol)
+        if (port.Protocol == BoundListener.Peers)
         {
-            return [await ServeAsync(_endpoint with { Connections = shared.Connections }) ?? port.Address];
+            // The host has bound this port before the engine, and decrypts its connections.
+            return [await ServeAsync(_endpoint with { Connections = parts.Get<StreamConnections>(), Tls = null }) ?? port.Address];
         }
         _socket = new WaitingSocket(_endpoint);
         if (parts.Settings.Get<ServerOptions>().IsDistributed)

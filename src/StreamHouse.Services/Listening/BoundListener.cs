@@ -20,14 +20,14 @@ internal sealed record BoundListener(string Protocol, string Name, IPEndPoint En
     /// <summary>The <see cref="Protocol"/> of the HTTP listener.</summary>
     public const string Http = "http";
 
-    /// <summary>The <see cref="Protocol"/> of the listener for other servers, which exists only with TLS.</summary>
+    /// <summary>The <see cref="Protocol"/> of the listener for other servers. It uses TLS even without certificates.</summary>
     public const string Peers = "peers";
 
     /// <summary>Address for clients on this machine: a URL, or <c>address:port</c> for Kafka clients.</summary>
     public string Address => Scheme + new IPEndPoint(Reachable(Endpoint.Address), Endpoint.Port);
 
     /// <summary>Whether clients must use TLS.</summary>
-    public bool UsesTls => Tls is not null;
+    public bool UsesTls => Tls is not null || Protocol == Peers;
 
     /// <summary>The name of a Kafka listener. Null for other protocols.</summary>
     public string? KafkaName => Protocol.StartsWith(KafkaPrefix, StringComparison.Ordinal) ? Protocol[KafkaPrefix.Length..] : null;

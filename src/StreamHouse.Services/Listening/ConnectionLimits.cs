@@ -15,9 +15,6 @@ internal sealed record ConnectionLimits(int Grpc, int Http, int Kafka)
     /// <summary>With fewer connections than this the server would be of no use.</summary>
     private const int ConnectionsMin = 32;
 
-    /// <summary>Connections of the port for other servers.</summary>
-    public int Peers { get; private init; }
-
     /// <summary>Reduces the limits in proportion until they fit into the descriptors that are left.</summary>
     /// <param name="descriptorsMax">The limit of open files.</param>
     /// <param name="descriptorsOpen">Number of descriptors in use when no client is connected.</param>
@@ -44,10 +41,6 @@ internal sealed record ConnectionLimits(int Grpc, int Http, int Kafka)
         int Share(int limit) => (int)Math.Max(1, limit * left / wanted);
     }
 
-    /// <summary>Moves a tenth of the gRPC connections to the port for other servers, which open a few each.</summary>
-    public ConnectionLimits WithPeers()
-    {
-        int peers = Math.Max(1, Grpc / 10);
-        return this with { Grpc = Grpc - peers, Peers = peers };
-    }
+    /// <summary>Leaves the descriptors of a tenth of the gRPC connections to the other servers, which open a few each.</summary>
+    public ConnectionLimits BesidePeers() => this with { Grpc = Grpc - (Grpc / 10) };
 }

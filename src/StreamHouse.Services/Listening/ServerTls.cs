@@ -62,17 +62,12 @@ internal sealed class ServerTls : IDisposable
         {
             yield return "Peers:TlsAuthorityPath: TLS between servers needs the authority that issues the certificates of all servers.";
         }
-        if (settings.Get<ServerOptions>().IsDistributed && peers.IsEmpty && !FilesOf(settings, nameof(Grpc)).IsEmpty)
-        {
-            yield return "Peers:TlsCertificatePath: the gRPC port uses TLS, so other servers cannot call it in clear text. "
-                + "Set up TLS between servers too (docs/operate/tls.md).";
-        }
     }
 
     /// <summary>Publishes when the certificates of the listeners expire.</summary>
     public static void ObserveExpiry(Meter meter, IReadOnlyList<BoundListener> listeners) => meter.CreateObservableGauge(
         "streamhouse.certificate.expiry.timestamp",
-        () => listeners.Where(l => l.UsesTls)
+        () => listeners.Where(l => l.Tls is not null)
             .Select(l => new Measurement<long>(l.Tls!.Expiry.ToUnixTimeSeconds(), new KeyValuePair<string, object?>("listener", l.Protocol))),
         "s", "When the certificate in use expires, in seconds since 1970, by listener.");
 

@@ -25,7 +25,7 @@ internal sealed record WebEndpoint(string Name, string Setting, IPEndPoint Addre
     public Socket? Socket { get; init; }
 
     /// <summary>Hands over the connections of a port that is shared. Null if the listener has the port to itself.</summary>
-    public IConnectionListenerFactory? Connections { get; init; }
+    public StreamConnections? Connections { get; init; }
 }
 
 /// <summary>A port that ASP.NET Core serves.</summary>
@@ -50,8 +50,8 @@ internal sealed class WebListener : IAsyncDisposable
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
-            // Other servers encrypt connections below HTTP, so their requests have the scheme of clear text.
-            kestrel.AllowAlternateSchemes = endpoint.Tls is not null;
+            // A connection that is encrypted below HTTP can have requests with either scheme.
+            kestrel.AllowAlternateSchemes = endpoint.Tls is not null || endpoint.Connections is not null;
             kestrel.Listen(endpoint.Address, listener =>
             {
                 if (endpoint.Tls is { } tls)
@@ -68,13 +68,15 @@ internal sealed class WebListener : IAsyncDisposable
         }
         builder.Services.Replace(ServiceDescriptor.Singleton<IConnectionListenerFactory>(
             services => new BoundedTransport(
-                endpoint.Name, endpoint.ConnectionsMax, endpoint.Connections ?? services.GetRequiredService<SocketTransportFactory>(), logs)));
+                endpoint.Name, endpoint.ConnectionsMax,
+                endpoint.Connections ?? (IConnectionListenerFactory)services.GetRequiredService<SocketTransportFactory>(), logs)));
         builder.Services.AddRoutingCore();
         // The server has one log and handles signals itself, so replace those of the web application.
         builder.Services.Replace(ServiceDescriptor.Singleton(logs));
         builder.Services.Replace(ServiceDescriptor.Singleton<IHostLifetime, NoLifetime>());
         _app = builder.Build();
         _transport = (BoundedTransport)_app.Services.GetRequiredService<IConnectionListenerFactory>();
+        endpoint.Connections?.MemoryPool = _app.Services.GetRequiredService<IMemoryPoolFactory<byte>>().Create();
         map(_app);
     }
 

@@ -146,8 +146,7 @@ internal sealed class ListenerTls
         }
         if (_refusals.TryEnter())
         {
-            string role = _section == PeersSection ? "a server of this fleet" : $"a client of {_section}";
-            _log.HandshakeRefused(remote, role, reason);
+            _log.HandshakeRefused(remote, _section, reason);
         }
     }
 

@@ -10,8 +10,8 @@ internal static partial class Log
     [LoggerMessage(2, LogLevel.Error, "The renewed certificate for {section} cannot be used, so the old one stays in use. {reason}")]
     public static partial void CertificateUnusable(this ILogger logger, string section, string reason);
 
-    [LoggerMessage(3, LogLevel.Warning, "Refused {remote} as {role}: {reason}. This message appears at most once a minute")]
-    public static partial void HandshakeRefused(this ILogger logger, EndPoint? remote, string role, string reason);
+    [LoggerMessage(3, LogLevel.Warning, "Refused {remote} as a client of {section}: {reason}. This message appears at most once a minute")]
+    public static partial void HandshakeRefused(this ILogger logger, EndPoint? remote, string section, string reason);
 
     [LoggerMessage(4, LogLevel.Information, "Checked the certificate files after SIGHUP. Other settings change only with a restart")]
     public static partial void CheckedAfterSignal(this ILogger logger);

@@ -1,11 +1,13 @@
 using System.Net;
 using Confluent.Kafka;
+using StreamHouse.Hosting.Release060;
 using StreamHouse.IntegrationTests.Audits;
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Releases;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Tests.Clusters;
 using StreamHouse.Tests.Sites;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Clusters;
 
@@ -21,13 +23,20 @@ public sealed class ClusterUpgradeTests(ITestOutputHelper output) : IAsyncDispos
 
     private string Servers => string.Join(',', _kafkaPorts.Values.Select(port => $"127.0.0.1:{port}"));
 
-    [Fact]
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     [Long("It builds the latest release, and restarts real nodes.")]
-    public async Task Cluster_of_the_latest_release_is_upgraded_node_by_node_under_load()
+    public async Task Cluster_of_the_latest_release_is_upgraded_node_by_node_under_load(bool hasCertificates)
     {
+        using TestAuthority authority = new(_site.PathOf(), "authority");
+        (string certificate, string key) = authority.Issue("node");
+        _site.Shared.AddRange(
+            hasCertificates ? [$"Peers:TlsCertificatePath={certificate}", $"Peers:TlsKeyPath={key}", $"Peers:TlsAuthorityPath={authority.Path}"] : []);
         string old = await Versions.BuildLatestAsync();
         _site.Shared.AddRange(["LocalUploads:FlushInterval=2s", "ShutdownTimeout", "StartTimeout=2m"]);
         await Task.WhenAll(_site.Seeds.Select(name => StartAsync(name, old)));
+        await StartAsync("api", old);
         await RunAsync("a", $"topic create {KafkaLoad.Topic} --partitions {KafkaLoad.Partitions}");
         await using KafkaLoad load = new(Servers);
         await load.ProgressAsync();
@@ -37,21 +46,18 @@ public sealed class ClusterUpgradeTests(ITestOutputHelper output) : IAsyncDispos
 
         await RestartAsync(first, ServerProcess.Executable, asked: null);
         await CheckAsync(load);
+        await KillAsync(leader, ServerProcess.Executable, asked: first);
+        await CheckAsync(load);
 
-        // An empty folder gets the metadata as a file: here from an old leader, and below from a new one.
-        if (Tier.IsLong)
-        {
-            await RestartAsync(first, ServerProcess.Executable, asked: first, wipes: true);
-        }
-        await RestartAsync(leader, ServerProcess.Executable, asked: first);
+        // An empty folder gets the metadata as a file. It learns from an upgraded node that the cluster has older ones.
+        await RestartAsync(first, ServerProcess.Executable, asked: first, wipes: true);
+        await RestartAsync(last, old, asked: first, wipes: true);
         await CheckAsync(load);
-        if (Tier.IsLong)
-        {
-            await RestartAsync(last, old, asked: first, wipes: true);
-            await CheckAsync(load);
-        }
-        await RestartAsync(last, ServerProcess.Executable, asked: first);
+        await KillAsync(last, ServerProcess.Executable, asked: first);
         await CheckAsync(load);
+        (await AcceptsOldProofAsync(first)).ShouldBe(!hasCertificates, "The API server is still old.");
+        await RestartAsync("api", ServerProcess.Executable, asked: null);
+        await Eventually.TrueAsync(async () => !await AcceptsOldProofAsync(first));
         foreach (string name in _site.Seeds)
         {
             await RunAsync(name, $"node check {name} --wait");
@@ -74,7 +80,8 @@ public sealed class ClusterUpgradeTests(ITestOutputHelper output) : IAsyncDispos
 
     private async Task StartAsync(string name, string program)
     {
-        ServerProcess process = _site.NodeOf(name, $"KafkaPort={_kafkaPorts[name]}").LaunchProcess(shell: $"exec '{program}' \"$@\"");
+        ServerProcess process = _site.NodeOf(name, name == "api" ? "Role=Api" : $"KafkaPort={_kafkaPorts[name]}")
+            .LaunchProcess(shell: $"exec '{program}' \"$@\"");
         _runs.Add((name, _nodes[name] = process));
         await process.WaitUntilReadyAsync();
         using HttpClient http = new() { BaseAddress = process.Http };
@@ -95,10 +102,30 @@ public sealed class ClusterUpgradeTests(ITestOutputHelper output) : IAsyncDispos
         await StartAsync(name, program);
     }
 
-    // Each node is healthy, changes the metadata, sees the changes of the others, and serves the queue.
+    private async Task KillAsync(string name, string program, string asked)
+    {
+        await RunAsync(asked, $"node check {name} --wait");
+        await _nodes[name].KillAsync();
+        await StartAsync(name, program);
+    }
+
+    private async Task<bool> AcceptsOldProofAsync(string name)
+    {
+        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false })
+        {
+            DefaultRequestVersion = HttpVersion.Version20,
+            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            DefaultRequestHeaders = { { ClusterSecret.Header, ClusterSecret.ProofOf(ClusterSite.Secret) } },
+        };
+        using StringContent garbage = new("no envelope");
+        Uri hello = new($"http://{_site.AddressOf(name)}{NodePort.CallsPath}/hello");
+        return await Record.ExceptionAsync(async () => (await http.PostAsync(hello, garbage)).EnsureSuccessStatusCode()) is null;
+    }
+
+    // Each server is healthy, changes the metadata, sees the changes of the others, and serves the queue.
     private async Task CheckAsync(KafkaLoad load)
     {
-        foreach (string name in _site.Seeds)
+        foreach (string name in _nodes.Keys)
         {
             await Eventually.ValueAsync(() => CliRun.RunAsync(_nodes[name].Grpc, "health"), run => run.ExitCode == 0, explain: run => run.Output);
             await RunAsync(name, $"topic create topic-{++_topics} --partitions 1");

@@ -38,7 +38,6 @@ public sealed class ChartTests : FolderTest
     [InlineData("apply: 'schemas: [{ subject: a, file: a.avsc }]'", "do not have the file a.avsc")]
     [InlineData("external: { host: 'https://a' }", "/external/host")]
     [InlineData("external: { host: a }", "clear text")]
-    [InlineData("{ mode: cluster, tls: { secret: a } }", "tls.peerSecret")]
     [InlineData("{ mode: fleet, tls: { secret: a, peerSecret: a } }", "an authority of its own")]
     [InlineData("node: { replicas: 5 }", "mode=cluster")]
     [InlineData("{ mode: cluster, server: { storageGiB: 500 } }", "server.storageGiB")]

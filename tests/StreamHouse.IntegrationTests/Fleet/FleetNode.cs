@@ -15,7 +15,9 @@ internal sealed class FleetNode : IAsyncDisposable
     private readonly StringBuilder _earlierLogs = new();
     private readonly IPAddress _network;
     private readonly int _grpc = FreePorts.Next();
+    private readonly int _peerPort = FreePorts.Next();
     private readonly Dictionary<FleetNode, TcpLink> _peers = [];
+    private readonly List<TcpLink> _grpcLinks = [];
     private ServerProcess? _process;
 
     /// <param name="number">Its number in the fleet, from 1.</param>
@@ -40,7 +42,7 @@ internal sealed class FleetNode : IAsyncDisposable
             ["DATABASE_URL"] = $"postgres://{database.UserInfo}@127.0.0.1:{Database.Address.Port}{database.AbsolutePath}",
         };
         _site = site.In(_folder).With(isApi ? ["Role=Api"] : []).With(
-            $"GrpcPort={_grpc}", $"HttpPort={Http.Port}", $"KafkaPort={kafka}", "AdvertisedHost=localhost",
+            $"GrpcPort={_grpc}", $"Peers:Port={_peerPort}", $"HttpPort={Http.Port}", $"KafkaPort={kafka}", "AdvertisedHost=localhost",
             $"Kafka:AdvertisedListeners=internal://{Kafka}", $"EndpointsFile={Path.Combine(_folder, "endpoints.json")}");
 
         // All servers advertise "localhost", where clients reach them directly. For each server, that name means an address with links to the others.
@@ -65,7 +67,7 @@ internal sealed class FleetNode : IAsyncDisposable
     /// <summary>Its connections to the bucket.</summary>
     public FaultyProxy Bucket { get; }
 
-    /// <summary>The connections of other servers to this one.</summary>
+    /// <summary>The connections of other servers to its peer port.</summary>
     public IReadOnlyDictionary<FleetNode, TcpLink> Peers => _peers;
 
     public ServerProcess Process => _process ?? throw new InvalidOperationException($"{Name} does not run.");
@@ -87,8 +89,15 @@ internal sealed class FleetNode : IAsyncDisposable
     private string Hosts => Path.Combine(_folder, "hosts");
 
     /// <summary>Lets another server connect to this one.</summary>
-    public void Admit(FleetNode peer) =>
-        _peers.Add(peer, new TcpLink(new IPEndPoint(peer._network, _grpc), new IPEndPoint(IPAddress.Loopback, _grpc)));
+    public void Admit(FleetNode peer)
+    {
+        _peers.Add(peer, LinkTo(_peerPort));
+
+        // Consoles and servers of 0.6.0 use the gRPC port.
+        _grpcLinks.Add(LinkTo(_grpc));
+
+        TcpLink LinkTo(int port) => new(new IPEndPoint(peer._network, port), new IPEndPoint(IPAddress.Loopback, port));
+    }
 
     public async Task StartAsync()
     {
@@ -141,7 +150,7 @@ internal sealed class FleetNode : IAsyncDisposable
 
     private void ForEachPeer(Action<TcpLink> action)
     {
-        foreach (TcpLink link in _peers.Values)
+        foreach (TcpLink link in _peers.Values.Concat(_grpcLinks))
         {
             action(link);
         }

@@ -33,9 +33,9 @@ public sealed class PeerTlsTests(S3Server s3) : FolderTest, IClassFixture<S3Serv
         (await trusted.FetchAsync(topic, 0, 0)).ShouldBe([(0L, "a"), (1L, "b")]);
 
         RpcException error = await Should.ThrowAsync<RpcException>(() => refused.ProduceAsync(topic, 0, "c"));
-        error.Status.Detail.ShouldContain("accepts other servers only with a certificate");
-        await stranger.WaitForLogAsync("This server accepts other servers only with a certificate. Set Peers:TlsCertificatePath on both");
-        await agent.WaitForLogAsync("as a server of this fleet: it uses the gRPC port, without a certificate");
+        error.Status.Detail.ShouldContain("Peers:TlsCertificatePath");
+        await stranger.WaitForLogAsync("If it has Peers:TlsCertificatePath, this server needs that too");
+        await agent.WaitForLogAsync("as a server of this fleet: ");
         using HttpCalls http = new(stranger.Http);
         await http.UntilFailingAsync(["agents"]);
         (await api.StopAsync()).ShouldBe(ExitCode.Success, api.Log);

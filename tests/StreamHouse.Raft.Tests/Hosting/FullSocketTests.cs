@@ -1,13 +1,13 @@
-using System.Net;
-using System.Net.Sockets;
 using StreamHouse.Raft.Hosting;
 using StreamHouse.Raft.Hosting.Identity;
+using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Raft.Hosting.Pooling;
 using StreamHouse.Raft.Hosting.Transport;
+using StreamHouse.Raft.Tests.Links;
 
 namespace StreamHouse.Raft.Tests.Hosting;
 
-/// <summary>A bare stream whose receiver reads nothing at first, so that the socket takes a frame only in parts.</summary>
+/// <summary>A link whose receiver reads nothing at first, so that the socket takes a frame only in parts.</summary>
 public sealed class FullSocketTests : ITransportEvents
 {
     private const int EntryBytes = 40_000;
@@ -21,15 +21,10 @@ public sealed class FullSocketTests : ITransportEvents
     [InlineData("is removed")]
     public async Task Entries_stay_in_their_slabs_until_the_peer(string end)
     {
-        using Socket listener = new(SocketType.Stream, ProtocolType.Tcp) { ReceiveBufferSize = 64 << 10 };
-        listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        listener.Listen();
-        Greeting greeting = new("test", new NodeId(2), new NodeId(1), Guid.AllBitsSet);
-        await using PeerLink link = new(listener.LocalEndPoint!, Lane.Control, greeting, this) { Access = new("secret", "secret") { PlainHost = 1 } };
+        using LinkRig rig = new();
+        await using PeerLink link = new(rig.Address, Lane.Control, new("test", new NodeId(2), new NodeId(1), Guid.AllBitsSet), this, new(LinkRig.Patient));
         link.Start();
-        await using NetworkStream peer = new(await listener.AcceptAsync(), ownsSocket: true);
-        await peer.ReadExactlyAsync(new byte[PlainStreams.HelloBytes]);
-        peer.WriteByte(PlainStreams.Accepted);
+        Link peer = await rig.AcceptAsync();
         await Eventually.TrueAsync(() => link.IsOpen, "the link is open");
         Entry[] entries = [.. Enumerable.Range(1, Count).Select(CreateEntry)];
 
@@ -45,7 +40,7 @@ public sealed class FullSocketTests : ITransportEvents
         }
         else if (end == "resets")
         {
-            peer.Socket.Close(timeout: 0);
+            peer.Dispose();
         }
         else
         {
@@ -70,16 +65,9 @@ public sealed class FullSocketTests : ITransportEvents
     {
     }
 
-    private static async Task<int> CountIntactAsync(NetworkStream peer)
+    private static async Task<int> CountIntactAsync(Link peer)
     {
-        byte[] length = new byte[LinkQueue.LengthBytes];
-        while (BitConverter.ToInt32(length) == 0)
-        {
-            await peer.ReadExactlyAsync(length);
-        }
-        byte[] frame = new byte[BitConverter.ToInt32(length)];
-        await peer.ReadExactlyAsync(frame);
-        FrameReader reader = new(frame);
+        FrameReader reader = new(await LinkRig.ReadAsync(peer));
         _ = (reader.ReadKind(), reader.ReadNumber());
         return reader.ReadMessage().Entries.ToArray().Count(entry => entry.IsIntact);
     }

@@ -39,7 +39,8 @@ public sealed class LinkQueueTests
     {
         (TaskCompletionSource sent, TaskCompletionSource aborted) = (new(), new());
         LinkQueue queue = new(1_000_000, _ => new(sent.Task), _ => sent.Task, aborted.SetResult);
-        queue.Flush(evenIfEmpty: true);
+        queue.TryAdd(new OutgoingNudge(1));
+        queue.Flush();
 
         Enumerable.Range(0, 20).Count(_ => queue.TryAdd(new OutgoingMessage(1, new() { Entries = Large }))).ShouldBe(10);
 

@@ -1,16 +1,17 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Net;
-using System.Net.Sockets;
 using StreamHouse.Raft.Hosting;
+using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Raft.Hosting.Logs;
 using StreamHouse.Raft.Hosting.Pooling;
 using StreamHouse.Raft.Hosting.Transport;
+using StreamHouse.Raft.Tests.Links;
 using static StreamHouse.Raft.Tests.Hosting.ManagedHosts;
 
 namespace StreamHouse.Raft.Tests.Hosting;
 
-/// <summary>The slabs of a real managed host that takes bare streams. The test is its leader.</summary>
+/// <summary>The slabs of a real managed host that takes links. The test is its leader.</summary>
 public sealed class RentedFrameTests : IAsyncLifetime
 {
     private static readonly NodeId Leader = new(2);
@@ -127,18 +128,14 @@ public sealed class RentedFrameTests : IAsyncLifetime
 
     private async Task ReceiveAsync(byte[][] frames)
     {
-        using Socket listener = new(SocketType.Stream, ProtocolType.Tcp);
-        listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        listener.Listen();
-        using Socket sender = new(SocketType.Stream, ProtocolType.Tcp);
-        await sender.ConnectAsync(listener.LocalEndPoint!);
-        using Socket stream = await listener.AcceptAsync();
-        Task receiving = Task.Run(() => new PlainReceiver(stream, Leader, _host.Network, frameBytesMax: 8 << 20).Run(() => true));
+        using LinkRig rig = new();
+        (Link sender, Link receiver) = await rig.OpenAsync();
+        Task receiving = new FrameReceiver(receiver, Leader, _host.Network).RunAsync(frameBytesMax: 8 << 20);
         foreach (byte[] frame in frames)
         {
-            await sender.SendAsync((byte[])[.. BitConverter.GetBytes(frame.Length), .. frame]);
+            await sender.SendNoteAsync(frame);
         }
-        sender.Shutdown(SocketShutdown.Send);
+        sender.Break();
         await receiving.WaitAsync(Eventually.Limit);
     }
 }

@@ -1,10 +1,9 @@
 using System.Buffers;
 using System.Net;
-using Grpc.Core;
-using Grpc.Net.Client;
 using StreamHouse.Raft.Hosting;
 using StreamHouse.Raft.Hosting.Groups;
 using StreamHouse.Raft.Hosting.Identity;
+using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Raft.Hosting.Transport;
 
 namespace StreamHouse.Raft.Tests.Hosting;
@@ -38,6 +37,11 @@ public sealed class TransportTests
     }
 
     [Fact]
+    public void A_greeting_has_the_documented_bytes() =>
+        Convert.ToHexString(IncomingLinks.Encode(new("test", new(2), new(1), Guid.AllBitsSet), Lane.Bulk))
+            .ShouldBe("01" + "02000000" + "01000000" + new string('F', 32) + "74657374");
+
+    [Fact]
     public void Damaged_frames_never_crash_the_reader_or_make_it_allocate_much()
     {
         foreach (byte[] frame in new[] { Encode(Append), Encode(Image) })
@@ -64,17 +68,17 @@ public sealed class TransportTests
         Greeting peer = new("test", new(2), new(1), Guid.NewGuid());
         IPEndPoint address = cluster.AddressOf(1);
 
-        (await SendAsync(address, null, [])).Detail.ShouldContain("no greeting");
-        (await SendAsync(address, peer with { Cluster = "other" }, [])).Detail.ShouldContain("of cluster 'test'");
-        (await SendAsync(address, peer with { To = new(3) }, [])).Detail.ShouldContain("belongs to node 1");
-        (await SendAsync(address, peer with { From = new(3) }, [])).Detail.ShouldContain("does not know node 3");
-        (await SendAsync(address, peer, [9])).Detail.ShouldContain("unknown item");
-        (await SendAsync(address, peer, [1, 1, 255, 255, 255, 127])).Detail.ShouldContain("impossible interval");
-        (await SendAsync(address, peer, new byte[11 << 20])).StatusCode.ShouldBe(StatusCode.ResourceExhausted);
-        (await SendAsync(address, peer with { Disk = Guid.NewGuid() }, [])).Detail.ShouldContain("another log");
+        (await SendAsync(address, null, []))!.ShouldContain("no greeting");
+        (await SendAsync(address, peer with { Cluster = "other" }, []))!.ShouldContain("of cluster 'test'");
+        (await SendAsync(address, peer with { To = new(3) }, []))!.ShouldContain("belongs to node 1");
+        (await SendAsync(address, peer with { From = new(3) }, []))!.ShouldContain("does not know node 3");
+        (await SendAsync(address, peer, [9]))!.ShouldContain("unknown item");
+        (await SendAsync(address, peer, [1, 1, 255, 255, 255, 127]))!.ShouldContain("impossible interval");
+        (await SendAsync(address, peer, [], length: 11 << 20))!.ShouldContain("too large");
+        (await SendAsync(address, peer with { Disk = Guid.NewGuid() }, []))!.ShouldContain("another log");
         Entry forged = Entry.Create(3, 9, EntryKind.Command, "intact"u8.ToArray()) with { Data = "forged"u8.ToArray() };
         Message damaged = new() { Kind = MessageKind.Append, Term = 9, Index = 2, LogTerm = 1, Commit = 3, Entries = new[] { forged } };
-        (await SendAsync(address, peer, [.. Encode(Append, group: 77), .. Encode(damaged), 9])).Detail.ShouldContain("unknown item");
+        (await SendAsync(address, peer, [.. Encode(Append, group: 77), .. Encode(damaged), 9]))!.ShouldContain("unknown item");
 
         await cluster.WriteAsync("second");
         node.Commands.ShouldBe(["first", "second"]);
@@ -114,13 +118,14 @@ public sealed class TransportTests
     {
         await using TestCluster cluster = new() { Size = 1 };
         (await cluster.StartAsync(1)).Host.AddPeer(new(2), cluster.AddressOf(2));
-        await using PeerLink link = new(cluster.AddressOf(1), Lane.Control, new("test", new(2), new(1), Guid.NewGuid()), new NoEvents());
+        await using PeerLink link =
+            new(cluster.AddressOf(1), Lane.Control, new("test", new(2), new(1), Guid.NewGuid()), new NoEvents(), new(LinkTrust.Everybody));
         OutgoingMessage large = new(1, Append with { Entries = new[] { Entry.Create(8, 5, EntryKind.Command, new byte[1 << 20]) } });
         link.TrySend(large).ShouldBeFalse();
         link.Start();
         await Eventually.TrueAsync(() => link.IsOpen, "the stream is accepted");
 
-        Enumerable.Range(0, 20).Count(_ => link.TrySend(large)).ShouldBe(PeerProtocol.QueueBytesMax >> 20);
+        Enumerable.Range(0, 20).Count(_ => link.TrySend(large)).ShouldBe(LinkQueue.BytesMax >> 20);
     }
 
     [Fact, Full]
@@ -177,7 +182,7 @@ public sealed class TransportTests
     public async Task Link_reports_an_unexpected_exception_instead_of_ending_silently()
     {
         NoEvents events = new();
-        await using PeerLink link = new(FreePorts.Take(), Lane.Control, new Greeting("test", new(2), new(1), Guid.NewGuid()), events);
+        await using PeerLink link = new(FreePorts.Take(), Lane.Control, new("test", new(2), new(1), Guid.NewGuid()), events, new(LinkTrust.Everybody));
 
         link.Start();
 
@@ -199,18 +204,16 @@ public sealed class TransportTests
         return reader.ReadMessage();
     }
 
-    private static async Task<Status> SendAsync(IPEndPoint address, Greeting? greeting, byte[] frame)
+    /// <summary>Returns why the node refuses the greeting or the frame. Null if it only ends the link.</summary>
+    private static async Task<string?> SendAsync(IPEndPoint address, Greeting? greeting, byte[] frame, int? length = null)
     {
-        using var channel = GrpcChannel.ForAddress($"http://{address}", new() { HttpHandler = new SocketsHttpHandler { UseProxy = false } });
-        using AsyncDuplexStreamingCall<Frame, Frame> call = channel.CreateCallInvoker().AsyncDuplexStreamingCall(
-            PeerProtocol.MethodOf(Lane.Control), null, new CallOptions(greeting is null ? null : PeerProtocol.ToHeaders(greeting)));
-        RpcException refusal = await Should.ThrowAsync<RpcException>(async () =>
+        byte[] hello = greeting is null ? [] : IncomingLinks.Encode(greeting, Lane.Control);
+        (Link? link, LinkFailure? failure) = await LinkTrust.Everybody.OpenAsync(new(address, LinkService.Raft, hello, Eventually.Limit), default);
+        using (link)
         {
-            await call.ResponseStream.MoveNext().WaitAsync(Eventually.Limit);
-            await call.RequestStream.WriteAsync(new(frame)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await call.ResponseStream.MoveNext().WaitAsync(Eventually.Limit);
-        });
-        return refusal.Status;
+            await (link?.SendAsync(BitConverter.GetBytes(length ?? frame.Length), [frame]) ?? default);
+            return (failure ?? await link!.ReadAnswerAsync().WaitAsync(Eventually.Limit))?.Reason;
+        }
     }
 
     private sealed class NoEvents : ITransportEvents

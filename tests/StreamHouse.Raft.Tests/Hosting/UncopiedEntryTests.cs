@@ -1,16 +1,16 @@
 using System.Buffers;
 using System.Collections.Concurrent;
-using System.Net;
-using System.Net.Sockets;
 using StreamHouse.Raft.Hosting;
 using StreamHouse.Raft.Hosting.Identity;
+using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Raft.Hosting.Pooling;
 using StreamHouse.Raft.Hosting.Transport;
+using StreamHouse.Raft.Tests.Links;
 
 namespace StreamHouse.Raft.Tests.Hosting;
 
 /// <summary>Large entries between two pools, which overwrite what is released. This class is the receiving host.</summary>
-public sealed class UncopiedEntryTests : ITransportEvents, IAsyncLifetime
+public sealed class UncopiedEntryTests : ITransportEvents, IAsyncDisposable
 {
     private const int SlabBytes = 400_000;
 
@@ -19,20 +19,23 @@ public sealed class UncopiedEntryTests : ITransportEvents, IAsyncLifetime
     private readonly EntryPool _sending = new(new(SlabBytes, SlabsMax: 1000, OnFree: array => Array.Clear(array)));
     private readonly EntryPool _receiving = new(new(SlabBytes, SlabsMax: 1000, OnFree: array => Array.Clear(array)));
     private readonly ConcurrentQueue<(Message Message, bool WasRented)> _received = [];
-    private readonly PlainPort _port;
+    private readonly LinkRig _rig = new();
+    private readonly IncomingLinks _links;
     private Exception? _failure;
 
-    public UncopiedEntryTests() => _port = new(new(_ => this, "secret", 8 << 20), _ => { });
+    public UncopiedEntryTests() => _links = new(_rig.Port, LinkService.Raft, this, 8 << 20);
 
-    public async ValueTask InitializeAsync() => await _port.BindAsync(new IPEndPoint(IPAddress.Loopback, 0));
-
-    public ValueTask DisposeAsync() => _port.DisposeAsync();
+    public ValueTask DisposeAsync()
+    {
+        _rig.Dispose();
+        return _links.DisposeAsync();
+    }
 
     [Fact]
     public async Task Entries_of_all_sizes_from_many_threads_arrive_intact_and_return_their_slabs()
     {
         int[] sizes = [0, 63, 64, 5000, 32_767, 32_768, 100_000, SlabBytes, SlabBytes + 1];
-        await using PeerLink link = new(_port.EndPoint, Lane.Control, Greeting, this) { Access = new("secret", "secret") { PlainHost = 1 } };
+        await using PeerLink link = new(_rig.Address, Lane.Control, Greeting, this, new(LinkRig.Patient));
         link.Start();
         await Eventually.TrueAsync(() => link.IsOpen, "the link is open");
 
@@ -87,9 +90,9 @@ public sealed class UncopiedEntryTests : ITransportEvents, IAsyncLifetime
     public async Task Large_frame_is_its_entries_memory_except_for_small_ones_and_memberships()
     {
         Entry[] entries = [.. Append(100_000, 63, 64).Entries.Span, Entry.Create(4, 1, EntryKind.Membership, new byte[100])];
-        using Socket socket = await ConnectAsync();
+        using Link link = await ConnectAsync();
 
-        await socket.SendAsync(FrameOf(new() { Entries = entries }));
+        await link.SendAsync(FrameOf(new() { Entries = entries }), []);
 
         await Eventually.TrueAsync(() => !_received.IsEmpty, "the message has arrived");
         EntrySlab.ReleaseAll(entries);
@@ -120,26 +123,15 @@ public sealed class UncopiedEntryTests : ITransportEvents, IAsyncLifetime
     {
         // A snapshot must follow the entries of this kind of message.
         byte[] frame = FrameOf(new() { Kind = MessageKind.Snapshot, Entries = (Entry[])[Entry.Create(1, 1, EntryKind.Command, new byte[100_000])] });
-        using Socket socket = await ConnectAsync();
-        await socket.SendAsync(frame.AsMemory(..^1));
+        using Link link = await ConnectAsync();
+        await link.SendAsync(frame.AsMemory(..^1), []);
         await Eventually.TrueAsync(() => _receiving.SlabsInUse == 1, "the frame has a slab");
 
-        await socket.SendAsync(isMalformed ? frame.AsMemory(^1..) : default);
-        socket.Shutdown(SocketShutdown.Send);
+        await link.SendAsync(isMalformed ? frame.AsMemory(^1..) : default, []);
+        link.Break();
 
         await ReleaseAllAsync();
         _received.ShouldBeEmpty();
-    }
-
-    [Fact, Full]
-    public async Task Answers_continue_while_one_large_frame_trickles_in()
-    {
-        using Socket socket = await ConnectAsync();
-        await socket.SendAsync(FrameOf(Append(SlabBytes / 2)).AsMemory(..1000));
-
-        await Eventually.TrueAsync(() => socket.Send(new byte[1]) == 1 && socket.Available >= 3, "three answers have arrived");
-
-        _receiving.SlabsInUse.ShouldBe(1);
     }
 
     Task<Refusal?> ITransportEvents.OnGreetingAsync(Greeting greeting) => Task.FromResult<Refusal?>(null);
@@ -199,11 +191,6 @@ public sealed class UncopiedEntryTests : ITransportEvents, IAsyncLifetime
         _failure.ShouldBeNull();
     }
 
-    private async Task<Socket> ConnectAsync()
-    {
-        Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        await socket.ConnectAsync(_port.EndPoint);
-        await socket.SendAsync(PlainStreams.EncodeHello(1, Greeting, Lane.Bulk, "secret"));
-        return socket;
-    }
+    private async Task<Link> ConnectAsync() => (await LinkRig.Patient.OpenAsync(
+        new(_rig.Address, LinkService.Raft, IncomingLinks.Encode(Greeting, Lane.Bulk), Eventually.Limit), CancellationToken.None)).Link!;
 }

@@ -59,7 +59,7 @@ public sealed class MutatedCore
             .ToDictionary(file => Path.GetFileNameWithoutExtension(file), File.ReadAllText);
         foreach (Mutation mutation in Mutation.All)
         {
-            sources[mutation.File] = Mutate(sources[mutation.File], mutation);
+            sources[mutation.File] = Mutate(sources[mutation.File], mutation.Code, mutation.Replacement, NumberOf(mutation));
         }
         AssemblyName name = typeof(RaftNode).Assembly.GetName();
         sources["Version"] = $"[assembly: System.Reflection.AssemblyVersion(\"{name.Version}\")]";
@@ -80,15 +80,16 @@ public sealed class MutatedCore
         return image;
     }
 
-    private static string Mutate(string source, Mutation mutation)
+    /// <summary>Makes the replacement run while <c>Mutant.Active</c> is the number. See <see cref="Mutation"/>.</summary>
+    internal static string Mutate(string source, string code, string replacement, int number)
     {
-        string[] parts = mutation.Code.Contains('«') ? mutation.Code.Split('«', '»') : ["", mutation.Code, ""];
+        string[] parts = code.Contains('«') ? code.Split('«', '»') : ["", code, ""];
         string[] around = source.Split(string.Concat(parts));
-        around.Length.ShouldBe(2, $"The code of the mutation '{mutation.Name}' must occur once in {mutation.File}.cs. Adapt the mutation.");
-        string isActive = $"Mutant.Active == {NumberOf(mutation)}";
+        around.Length.ShouldBe(2, $"The code '{code}' must occur once in its file. Adapt the mutation.");
+        string isActive = $"Mutant.Active == {number}";
         string both = parts[1].EndsWith(';')
-            ? $"if ({isActive}) {{ {mutation.Replacement} }} else {{ {parts[1]} }}"
-            : $"({isActive} ? ({mutation.Replacement}) : ({parts[1]}))";
+            ? $"if ({isActive}) {{ {replacement} }} else {{ {parts[1]} }}"
+            : $"({isActive} ? ({replacement}) : ({parts[1]}))";
         return around[0] + parts[0] + both + parts[2] + around[1];
     }
 

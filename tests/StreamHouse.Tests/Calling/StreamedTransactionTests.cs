@@ -18,7 +18,7 @@ public sealed class StreamedTransactionTests
     private int _transactions;
 
     [Fact]
-    public async Task Claims_markers_and_writes_leave_http_also_after_a_restart()
+    public async Task Claims_markers_and_writes_need_no_http_also_after_a_restart()
     {
         await using TestCluster cluster = TestSite.WithoutRetention.CreateCluster(voters: 3);
         await cluster.FoundAsync(RecordDurability.Quorum);
@@ -28,8 +28,7 @@ public sealed class StreamedTransactionTests
         await producer.InitTransactionsAsync();
         using HttpCalls calls = new();
 
-        (await TransactAsync()).ShouldBePositive("The first calls take HTTP while the streams open.");
-        await Eventually.TrueAsync(async () => await TransactAsync() == 0);
+        (await TransactAsync()).ShouldBe(0);
         await cluster.StopAsync("c");
         await cluster.StartAsync("c");
         await Eventually.TrueAsync(async () => await TransactAsync() == 0);

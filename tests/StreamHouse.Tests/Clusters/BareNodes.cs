@@ -38,7 +38,7 @@ internal sealed class BareNodes : IAsyncDisposable
         Site.NodeOf(name).CheckTier();
         Undo undo = _opened[name] = new();
         Surroundings host = Site.SurroundingsOf(name) with { Clock = Clock };
-        ClusterHost cluster = new(host, ClusterSecret.Read(Site.PathOf("secret")), null, undo)
+        ClusterHost cluster = new(host, SecretFile.Read(Site.PathOf("secret")), null, undo)
         {
             CreateNode = create ?? ((options, ports) => new(options, ports)),
         };

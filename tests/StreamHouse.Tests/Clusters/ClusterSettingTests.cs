@@ -63,7 +63,7 @@ public sealed class ClusterSettingTests
         using ClusterSite site = TestSite.WithoutRetention.CreateClusterSite(voters: 1);
         File.WriteAllText(site.PathOf("other"), ClusterSite.Secret + end, Encoding.GetEncoding(encoding));
 
-        ClusterSecret.Read(site.PathOf("other")).Value.ShouldBe(ClusterSecret.Read(site.PathOf("secret")).Value);
+        SecretFile.Read(site.PathOf("other")).ShouldBe(SecretFile.Read(site.PathOf("secret")));
     }
 
     [Fact]
@@ -72,7 +72,7 @@ public sealed class ClusterSettingTests
         using ClusterSite site = TestSite.WithoutRetention.CreateClusterSite(voters: 1);
         File.WriteAllBytes(site.PathOf("one"), [.. Enumerable.Repeat((byte)0x80, 32)]);
 
-        Should.Throw<StartupException>(() => ClusterSecret.Read(site.PathOf("one"))).Message.ShouldContain("is not text");
+        Should.Throw<StartupException>(() => SecretFile.Read(site.PathOf("one"))).Message.ShouldContain("is not text");
     }
 
     [Theory]

@@ -126,7 +126,7 @@ public sealed class InterruptionTests
         Surroundings host = site.SurroundingsOf("a", $"Recover={recovers}");
         Undo undo = new();
         InterruptedFolder? folder = null;
-        ClusterHost cluster = new(host, ClusterSecret.Read(site.PathOf("secret")), null, undo)
+        ClusterHost cluster = new(host, SecretFile.Read(site.PathOf("secret")), null, undo)
         {
             CreateNode = (options, ports) => new(options, ports with { Folder = folder = new(ports.Folder!, steps.Length - 1) }),
         };

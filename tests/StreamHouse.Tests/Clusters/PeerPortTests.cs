@@ -2,7 +2,9 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using StreamHouse.Contracts;
+using StreamHouse.Hosting.Calling;
 using StreamHouse.Hosting.Clusters;
+using StreamHouse.Hosting.Release060;
 using StreamHouse.Replication;
 using StreamHouse.Replication.Calls;
 using StreamHouse.Replication.Nodes;
@@ -23,7 +25,7 @@ public sealed class PeerPortTests(SharedNodes shared)
     [Fact]
     public async Task A_call_that_fails_while_it_is_cancelled_counts_as_an_absent_node()
     {
-        NodeLinks links = new(ClusterSecret.Read(shared.Nodes.Site.PathOf("secret")), null);
+        NodeLinks links = new(new(SecretFile.Read(shared.Nodes.Site.PathOf("secret")).DeriveKeys())) { ConnectTimeout = Eventually.Limit };
         links.Dispose();
 
         await Should.ThrowAsync<NodeUnavailableException>(links.CallAsync(Address, CallNames.Hello, [], new CancellationToken(canceled: true)));
@@ -35,7 +37,7 @@ public sealed class PeerPortTests(SharedNodes shared)
     [InlineData("""{"CreateTopicAsync":{"topic":{"Name":"t","Colour":1}}}""", "Colour")]
     public async Task The_leader_refuses_an_unknown_method_or_field(string call, string unknown)
     {
-        using NodeLinks links = new(ClusterSecret.Read(shared.Nodes.Site.PathOf("secret")), null);
+        using NodeLinks links = new(new(SecretFile.Read(shared.Nodes.Site.PathOf("secret")).DeriveKeys())) { ConnectTimeout = Eventually.Limit };
         Envelope request = new(_leader.Inside.Book.Cluster, _leader.Inside.Book.Id, ClusterJson.Write(""), Encoding.UTF8.GetBytes(call));
 
         PooledBytes reply = await links.CallAsync(Address, CallNames.Read, request.Encode(), CancellationToken.None);
@@ -47,11 +49,9 @@ public sealed class PeerPortTests(SharedNodes shared)
     }
 
     [Theory]
-    [InlineData(NodePort.CallsPath + "/hello", null)]
-    [InlineData(NodePort.CallsPath + "/write", "a guess")]
-    [InlineData("/streamhouse.raft.v1.Peer/Control", null)]
-    [InlineData("/streamhouse.raft.v1.Peer/Bulk", ClusterSite.Secret)]
-    public async Task A_call_or_a_Raft_stream_without_the_proof_of_the_secret_is_refused(string path, string? proof)
+    [InlineData(NodePort.CallsPath + "/hello")]
+    [InlineData("/streamhouse.raft.v1.Peer/Control")]
+    public async Task A_new_cluster_refuses_the_proof_of_release_0_6_0(string path)
     {
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
         using HttpRequestMessage request = new(HttpMethod.Post, $"http://{Address}{path}")
@@ -60,14 +60,10 @@ public sealed class PeerPortTests(SharedNodes shared)
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
             Content = new ByteArrayContent(new byte[64]) { Headers = { ContentType = new("application/grpc") } },
         };
-        if (proof is not null)
-        {
-            request.Headers.Add(ClusterSecret.Header, proof);
-        }
+        request.Headers.Add(ClusterSecret.Header, ClusterSecret.ProofOf(ClusterSite.Secret));
 
-        using HttpResponseMessage response = await http.SendAsync(request);
+        await Should.ThrowAsync<HttpRequestException>(http.SendAsync(request));
 
-        response.StatusCode.ShouldBe(HttpStatusCode.Unauthorized);
         await ShouldStillLeadAsync();
     }
 

@@ -7,6 +7,8 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using StreamHouse.Hosting.Peers;
+using StreamHouse.Hosting.Release060;
+using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Rpc.Tls;
 using StreamHouse.Services.Listening;
 using StreamHouse.Services.Starting;
@@ -40,22 +42,22 @@ public sealed class PeerTlsTests : IDisposable
     [Fact]
     public async Task Servers_of_one_authority_accept_each_other_whatever_their_names()
     {
-        await using WebListener server = Listen(_fleet, "a", out Func<Task<IPEndPoint>> start);
+        await using Server server = Listen(_fleet, "a", out Func<Task<IPEndPoint>> start);
 
-        (await AskAsync(new PeerTls(Open(OptionsOf(_fleet, "b")), _log), await start())).ShouldBe("answer");
+        (await AskAsync(TlsOf(_fleet, "b"), await start())).ShouldBe("answer");
         _log.All.ShouldBeEmpty();
     }
 
     [Fact]
     public async Task Certificate_of_another_authority_is_refused_with_a_message_on_both_sides()
     {
-        await using WebListener server = Listen(_fleet, "a", out Func<Task<IPEndPoint>> start);
+        await using Server server = Listen(_fleet, "a", out Func<Task<IPEndPoint>> start);
         IPEndPoint address = await start();
 
         HttpRequestException refused = await Should.ThrowAsync<HttpRequestException>(
-            () => AskAsync(new PeerTls(Open(OptionsOf(_stranger, "b")), _log), address));
+            () => AskAsync(TlsOf(_stranger, "b"), address));
 
-        refused.ToString().ShouldContain($"{address} is not accepted as a server of this fleet: its certificate is not valid here");
+        refused.ToString().ShouldContain($"No connection to {address}: its certificate is not valid here");
         await ShouldLogAsync($"No connection to the server at {address}: its certificate is not valid here");
         await ShouldLogAsync("as a server of this fleet: ");
     }
@@ -66,7 +68,7 @@ public sealed class PeerTlsTests : IDisposable
     [InlineData("expired", "its certificate is not valid here: certificate has expired")]
     public async Task Server_answers_nobody_without_a_valid_certificate(string certificate, string reason)
     {
-        await using WebListener server = Listen(_fleet, "a", out Func<Task<IPEndPoint>> start);
+        await using Server server = Listen(_fleet, "a", out Func<Task<IPEndPoint>> start);
         (string Certificate, string Key)? files = certificate switch
         {
             "none" => null,
@@ -98,8 +100,8 @@ public sealed class PeerTlsTests : IDisposable
     [Fact]
     public async Task Port_without_TLS_refuses_the_requests_of_servers()
     {
-        PeerTls tls = new PeerTls(Open(OptionsOf(_fleet, "a")), _log);
-        await using WebListener server = Listen(null, tls.RefuseInClearText);
+        await using Peering peering = new(TlsOf(_fleet, "a"), () => "", _log);
+        await using WebListener server = Listen(null, app => ClearTextPeers.Guard(app.MapPost("/{service}/{method}", static () => "answer"), peering));
         IPEndPoint address = await server.StartAsync(CancellationToken.None);
         using HttpClient client = new(new PeerRefusals(_log, new SocketsHttpHandler()));
 
@@ -209,6 +211,8 @@ public sealed class PeerTlsTests : IDisposable
     private ListenerTls Open(PeerOptions options, TimeProvider? clock = null) =>
         new(ListenerTls.PeersSection, options.GetFiles(), clock ?? TimeProvider.System, _log);
 
+    private PeerTls TlsOf(TestAuthority authority, string name) => new(LinkTrust.Everybody.Keys, Open(OptionsOf(authority, name)), _log);
+
     private static PeerOptions OptionsOf(TestAuthority authority, string name)
     {
         (string certificate, string key) = authority.Issue(name);
@@ -225,17 +229,28 @@ public sealed class PeerTlsTests : IDisposable
         return await response.Content.ReadAsStringAsync();
     }
 
-    private WebListener Listen(TestAuthority authority, string name, out Func<Task<IPEndPoint>> start)
+    private Server Listen(TestAuthority authority, string name, out Func<Task<IPEndPoint>> start)
     {
-        WebListener listener = Listen(Open(OptionsOf(authority, name)), static app => app.MapGet("/", static () => "answer"));
+        Peering port = new(TlsOf(authority, name), () => "", _log);
+        port.Listen(new(IPAddress.Loopback, 0));
+        WebListener listener = Listen(port.Grpc, static app => app.MapGet("/", static () => "answer"));
         start = () => listener.StartAsync(CancellationToken.None);
-        return listener;
+        return new(port, listener);
     }
 
-    private static WebListener Listen(ListenerTls? tls, Action<WebApplication> map) => new(
-        new("peer", "Peers:Port", new(IPAddress.Loopback, 0), 100) { Tls = tls }, new LogLines(),
+    private static WebListener Listen(StreamConnections? connections, Action<WebApplication> map) => new(
+        new("peer", "Peers:Port", new(IPAddress.Loopback, 0), 100) { Connections = connections }, new LogLines(),
         services => services.Configure<KestrelServerOptions>(kestrel => kestrel.ConfigureEndpointDefaults(listen => listen.Protocols = HttpProtocols.Http2)), map);
 
     private Task<string> ShouldLogAsync(string text) =>
         Eventually.ValueAsync(() => Task.FromResult(string.Join('\n', _log.All)), log => log.Contains(text, StringComparison.Ordinal), text);
+
+    private sealed record Server(Peering Port, WebListener Web) : IAsyncDisposable
+    {
+        public async ValueTask DisposeAsync()
+        {
+            await Port.DisposeAsync();
+            await Web.DisposeAsync();
+        }
+    }
 }

@@ -41,7 +41,6 @@ public sealed class ServerTlsTests : IDisposable
     [InlineData("Grpc:TlsAuthorityPath=ca.pem", "Grpc:TlsCertificatePath: a key or an authority is set")]
     [InlineData("TlsAuthorityPath=ca.pem Kafka:TlsCertificatePath=a.pem", "Http:TlsCertificatePath: a key or an authority is set")]
     [InlineData("Peers:TlsCertificatePath=a.pem TlsAuthorityPath=ca.pem", "Peers:TlsAuthorityPath: TLS between servers needs")]
-    [InlineData("Mode=Distributed TlsCertificatePath=a.pem", "Peers:TlsCertificatePath: the gRPC port uses TLS")]
     public void Half_a_setup_stops_the_start(string settings, string message) =>
         Should.Throw<InvalidSettingsException>(() => Start(settings.Split(' '))).Message.ShouldContain(message);
 

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using StreamHouse.Contracts.Cluster;
-using StreamHouse.Hosting.Peers;
+using StreamHouse.Hosting.Release060;
 
 namespace StreamHouse.Tests.Server;
 

@@ -16,9 +16,6 @@
     {{- fail (printf "%s.storageGiB: it has an effect only with mode=%s, and a volume's size cannot change later." $kind $mode) }}
   {{- end }}
 {{- end }}
-{{- if and .Values.tls.secret (ne .Values.mode "single") (not .Values.tls.peerSecret) }}
-  {{- fail "tls.peerSecret: with TLS, several servers need a certificate for their calls to each other." }}
-{{- end }}
 {{- if and .Values.tls.peerSecret (eq .Values.tls.peerSecret .Values.tls.secret) }}
   {{- fail "tls.peerSecret: it needs an authority of its own. Otherwise each certificate of the clients' authority could pose as a server." }}
 {{- end }}
