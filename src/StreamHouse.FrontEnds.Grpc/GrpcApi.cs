@@ -29,6 +29,7 @@ using StreamHouse.Services.Listening;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Limits;
 using StreamHouse.Services.Security.Web;
+using StreamHouse.Services.Tls;
 
 namespace StreamHouse.FrontEnds.Grpc;
 
@@ -86,7 +87,7 @@ internal static class GrpcApi
         services.AddSingleton<ConnectionBuffers>();
         services.AddSingleton<IStartupFilter, CallCounting>();
         services.AddSingleton<DecodedRequests>();
-        services.AddSingleton<LaneTickets>();
+        services.AddSingleton<LaneTickets>().AddSingleton<IAfterHandshake>(static all => all.GetRequiredService<LaneTickets>());
         services.AddSingleton<ResponseMemory>();
         services.AddSingleton<ErrorInterceptor>();
         // The health service checks readiness as /health/ready does, with the same settings.

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Security;
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Grpc.Core;
@@ -35,12 +36,18 @@ internal sealed class GrpcTransport : IClientTransport
         _channels = [.. Enumerable.Range(0, options.ConnectionsPerAddress).Select(_ => Connect(address, options, clock, tls))];
         _servers = Array.ConvertAll(_channels, channel => channel.CreateCallInvoker());
         Uri server = new(address);
-        bool isPlain = server.Scheme == Uri.UriSchemeHttp && tls is null && options.ConnectCallback is null;
-        LaneAddress = isPlain ? new DnsEndPoint(server.IdnHost, server.Port) : null;
+        LaneAddress = tls is not null || options.ConnectCallback is null ? new DnsEndPoint(server.IdnHost, server.Port) : null;
+        if (server.Scheme == Uri.UriSchemeHttps || tls is not null)
+        {
+            LaneTls = () => tls?.CreateOptions(server.IdnHost) ?? CopyFor(server.IdnHost, options.Tls ?? new());
+        }
     }
 
-    /// <summary>Where a <see cref="ProduceLane"/> connects. Null with TLS or the application's own connections, and after a lane was refused.</summary>
+    /// <summary>Where a <see cref="ProduceLane"/> connects. Null with the application's own connections, and after a lane was refused.</summary>
     public DnsEndPoint? LaneAddress { get; set; }
+
+    /// <summary>Creates the options of a lane's handshake. Null for clear text.</summary>
+    public Func<SslClientAuthenticationOptions>? LaneTls { get; set; }
 
     public async Task<TResponse> CallAsync<TRequest, TResponse>(
         Method<TRequest, TResponse> method, TRequest request, TimeSpan timeout, CancellationToken ct)
@@ -129,6 +136,23 @@ internal sealed class GrpcTransport : IClientTransport
     public CallInvoker NextServer() => _servers[(uint)Interlocked.Increment(ref _next) % (uint)_servers.Length];
 
     public void Forget(string topic, ProduceStream stream) => _produceStreams.TryRemove(new(topic, stream));
+
+    // HTTP's handler makes such a copy too, so a lane trusts the same servers as its call.
+    private static SslClientAuthenticationOptions CopyFor(string host, SslClientAuthenticationOptions given) => new()
+    {
+        TargetHost = host,
+        ApplicationProtocols = [SslApplicationProtocol.Http2],
+        AllowRenegotiation = given.AllowRenegotiation,
+        AllowTlsResume = given.AllowTlsResume,
+        CertificateChainPolicy = given.CertificateChainPolicy?.Clone(),
+        CertificateRevocationCheckMode = given.CertificateRevocationCheckMode,
+        CipherSuitesPolicy = given.CipherSuitesPolicy,
+        ClientCertificateContext = given.ClientCertificateContext,
+        ClientCertificates = given.ClientCertificates,
+        EnabledSslProtocols = given.EnabledSslProtocols,
+        LocalCertificateSelectionCallback = given.LocalCertificateSelectionCallback,
+        RemoteCertificateValidationCallback = given.RemoteCertificateValidationCallback,
+    };
 
     private static GrpcChannel Connect(string address, StreamHouseClientOptions options, TimeProvider clock, TlsConnector? tls)
     {

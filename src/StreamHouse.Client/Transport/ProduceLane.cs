@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
 using StreamHouse.Client.Async;
@@ -21,13 +22,11 @@ internal sealed class ProduceLane : IDisposable
 
     private static readonly TimeSpan OpenWait = TimeSpan.FromSeconds(5);
 
-    // Closing a socket does not end a wait for it on every system.
-    private static readonly TimeSpan PollTime = TimeSpan.FromSeconds(1);
-
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly Lock _gate = new();
     private readonly Queue<PendingBatch> _unsent = new();
     private readonly CancellationTokenRegistration _cut;
+    private Stream _stream = Stream.Null;
     private ArrayBufferWriter<byte> _output = new();
     private long _unsentBytes;
     private bool _isSending;
@@ -45,13 +44,13 @@ internal sealed class ProduceLane : IDisposable
     public static bool IsOfConnection(Exception e) => e is SocketException or IOException or ObjectDisposedException or OperationCanceledException;
 
     /// <summary>Connects, and blocks until the server accepts the ticket. Returns null if it does not.</summary>
-    public static ProduceLane? TryOpen(DnsEndPoint address, string ticket, CancellationToken cut)
+    public static ProduceLane? TryOpen(DnsEndPoint address, Func<SslClientAuthenticationOptions>? tls, string ticket, CancellationToken cut)
     {
         ProduceLane? lane = null;
         try
         {
             lane = new ProduceLane(cut);
-            if (lane.TryGreet(address, ticket))
+            if (lane.TryGreet(address, tls?.Invoke(), ticket))
             {
                 return lane;
             }
@@ -106,16 +105,24 @@ internal sealed class ProduceLane : IDisposable
         }
         _cut.Dispose();
         _socket.Dispose();
+        _stream.Dispose();
     }
 
-    private bool TryGreet(DnsEndPoint address, string ticket)
+    private bool TryGreet(DnsEndPoint address, SslClientAuthenticationOptions? tls, string ticket)
     {
         using CancellationTokenSource wait = new(OpenWait);
         using CancellationTokenRegistration late = wait.Token.Register(_socket.Dispose);
 
         // After an asynchronous wait, .NET's own thread for sockets would wake for each response too.
         _socket.Connect(address.Host, address.Port);
-        _socket.Send([.. LaneFormat.Greeting, .. Encoding.ASCII.GetBytes(ticket)]);
+        _stream = new PollingStream(_socket);
+        if (tls is not null)
+        {
+            SslStream encrypted = new(_stream);
+            _stream = encrypted;
+            encrypted.AuthenticateAsClient(tls);
+        }
+        _stream.Write([.. LaneFormat.Greeting, .. Encoding.ASCII.GetBytes(ticket)]);
         return Read(LaneFormat.Greeting.Length).SequenceEqual(LaneFormat.Greeting);
     }
 
@@ -161,10 +168,7 @@ internal sealed class ProduceLane : IDisposable
                 LaneFormat.Write(_output, next.ToRequest());
             }
         }
-        for (ReadOnlyMemory<byte> rest = _output.WrittenMemory; !rest.IsEmpty;)
-        {
-            rest = rest[await _socket.SendAsync(rest).OffContext()..];
-        }
+        await _stream.WriteAsync(_output.WrittenMemory).OffContext();
         _output = _output.Capacity > KeptBytesMax ? new() : _output;
         _output.ResetWrittenCount();
     }
@@ -182,16 +186,29 @@ internal sealed class ProduceLane : IDisposable
     {
         while (_unread.Length < bytes)
         {
-            if (_socket.Poll(PollTime, SelectMode.SelectRead))
-            {
-                _input = bytes <= _input.Length ? _input : new byte[bytes];
-                _unread.CopyTo(_input);
-                int received = _socket.Receive(_input.AsSpan(_unread.Length));
-                _unread = received > 0 ? _input.AsMemory(0, _unread.Length + received) : throw new EndOfStreamException("The server closed it.");
-            }
+            _input = bytes <= _input.Length ? _input : new byte[bytes];
+            _unread.CopyTo(_input);
+            int received = _stream.Read(_input.AsSpan(_unread.Length));
+            _unread = received > 0 ? _input.AsMemory(0, _unread.Length + received) : throw new EndOfStreamException("The server closed it.");
         }
         ReadOnlySpan<byte> read = _unread.Span[..bytes];
         _unread = _unread[bytes..];
         return read;
+    }
+
+    private sealed class PollingStream(Socket socket) : NetworkStream(socket)
+    {
+        // Closing a socket does not end a wait for it on every system.
+        private static readonly TimeSpan PollTime = TimeSpan.FromSeconds(1);
+
+        public override int Read(Span<byte> buffer)
+        {
+            // TLS asks for no bytes first. An answer at once saves two system calls.
+            while (!buffer.IsEmpty && !Socket.Poll(PollTime, SelectMode.SelectRead))
+            {
+                // A closed socket throws.
+            }
+            return buffer.IsEmpty ? 0 : Socket.Receive(buffer);
+        }
     }
 }

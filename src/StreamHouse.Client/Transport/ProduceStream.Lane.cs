@@ -53,7 +53,7 @@ internal sealed partial class ProduceStream
     {
         try
         {
-            using ProduceLane? lane = ProduceLane.TryOpen(address, ticket, cut);
+            using ProduceLane? lane = ProduceLane.TryOpen(address, transport.LaneTls, ticket, cut);
             if (lane is null)
             {
                 // For example, a proxy stands before the server.

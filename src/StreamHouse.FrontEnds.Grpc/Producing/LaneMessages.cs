@@ -24,9 +24,10 @@ internal sealed class LaneMessages(ConnectionContext lane, BufferPool buffers, i
     private readonly PipeReader _input = lane.Transport.Input;
     private readonly byte[] _prefix = new byte[LaneFormat.PrefixBytes];
 
-    /// <summary>Writes to the socket itself. Kestrel's pipe would wake another thread for that.</summary>
-    public PipeWriter Output { get; } =
-        lane.Features.Get<IConnectionSocketFeature>() is { } own ? PipeWriter.Create(new NetworkStream(own.Socket)) : lane.Transport.Output;
+    /// <summary>Writes to the socket itself, unless TLS lies in between. Kestrel's pipe would wake another thread for that.</summary>
+    public PipeWriter Output { get; } = !LaneTickets.UsesTls(lane.Features) && lane.Features.Get<IConnectionSocketFeature>() is { } own
+        ? PipeWriter.Create(new NetworkStream(own.Socket))
+        : lane.Transport.Output;
 
     /// <summary>The caller must dispose of each request.</summary>
     public IncomingProduce Current { get; private set; } = null!;

@@ -7,30 +7,33 @@ using System.Text;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 using StreamHouse.Rpc.Wire;
+using StreamHouse.Services.Tls;
 
 namespace StreamHouse.FrontEnds.Grpc.Producing;
 
 /// <summary>
 /// Joins lanes to their calls (<see cref="LaneFormat"/>). A lane has the login, rights and quotas of its call. So a ticket works once, from the call's
-/// address, and only while the call lasts. Thread-safe.
+/// address, with TLS if the call has it, and only while the call lasts. Thread-safe.
 /// </summary>
-internal sealed class LaneTickets
+internal sealed class LaneTickets : IAfterHandshake
 {
     // Kestrel's own limits for a silent client begin only after this wait.
     private static readonly TimeSpan GreetingWait = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<string, Ticket> _open = new(StringComparer.Ordinal);
 
-    /// <summary>Returns null unless the client asks for a ticket. A call with TLS gets none, because a lane is not encrypted.</summary>
+    /// <summary>Returns null unless the client asks for a ticket.</summary>
     public Ticket? Issue(HttpContext call)
     {
-        if (!call.Request.Headers.ContainsKey(LaneFormat.Header) || call.Features.Get<ITlsConnectionFeature>() is not null)
+        if (!call.Request.Headers.ContainsKey(LaneFormat.Header))
         {
             return null;
         }
-        Ticket ticket = new(this, call.Connection.RemoteIpAddress);
+        Ticket ticket = new(this, call.Connection.RemoteIpAddress, UsesTls(call.Features));
         return _open[ticket.Id] = ticket;
     }
+
+    public static bool UsesTls(IFeatureCollection connection) => connection.Get<ITlsConnectionFeature>() is not null;
 
     /// <summary>Gives a new connection to the call that it names. Any other connection goes to <paramref name="next"/>.</summary>
     public async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
@@ -63,7 +66,7 @@ internal sealed class LaneTickets
     }
 
     /// <summary>The ticket of one call. Disposing of it closes the lane.</summary>
-    internal sealed class Ticket(LaneTickets tickets, IPAddress? client) : IDisposable
+    internal sealed class Ticket(LaneTickets tickets, IPAddress? client, bool usesTls) : IDisposable
     {
         private readonly TaskCompletionSource<ConnectionContext?> _lane = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -77,7 +80,7 @@ internal sealed class LaneTickets
         {
             try
             {
-                if (Equals(client, (connection.RemoteEndPoint as IPEndPoint)?.Address))
+                if (Equals(client, (connection.RemoteEndPoint as IPEndPoint)?.Address) && usesTls == UsesTls(connection.Features))
                 {
                     await connection.Transport.Output.WriteAsync(LaneFormat.Greeting.ToArray());
                     _lane.SetResult(connection);

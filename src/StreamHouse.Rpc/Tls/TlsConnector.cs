@@ -39,6 +39,12 @@ internal sealed class TlsConnector(TlsFiles files, Action<string>? onUnusable = 
             // A server of a fleet has named a leader without TLS.
             throw new AuthenticationException($"{server.Authority} has no certificate, and this client sends nothing in clear text.");
         }
+        return await OpenAsync(context.DnsEndPoint, CreateOptions(server.IdnHost), ct).ConfigureAwait(false);
+    }
+
+    /// <summary>Creates the options for a new connection to a host.</summary>
+    public SslClientAuthenticationOptions CreateOptions(string host)
+    {
         try
         {
             _credentials = files.Read(_credentials);
@@ -47,6 +53,6 @@ internal sealed class TlsConnector(TlsFiles files, Action<string>? onUnusable = 
         {
             onUnusable?.Invoke(e.Message);
         }
-        return await OpenAsync(context.DnsEndPoint, _credentials.ForClient(server.IdnHost), ct).ConfigureAwait(false);
+        return _credentials.ForClient(host);
     }
 }

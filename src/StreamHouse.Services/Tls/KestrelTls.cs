@@ -43,6 +43,10 @@ internal static class KestrelTls
             connection.Features.GetRequiredFeature<HandshakePipe>().StopWatching();
             return next(connection);
         });
+        foreach (IAfterHandshake service in listener.ApplicationServices.GetServices<IAfterHandshake>())
+        {
+            listener.Use(service.ServeAsync);
+        }
     }
 
     // Load balancers and other servers watch a port with connections that send nothing. These are not failed handshakes and must not delay a stop.
