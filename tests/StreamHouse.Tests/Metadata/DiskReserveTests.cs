@@ -1,6 +1,8 @@
+extern alias storage;
+
 using System.IO.Compression;
+using storage::StreamHouse.Storage.Files.Systems;
 using StreamHouse.Storage.Files;
-using StreamHouse.Storage.Files.Systems;
 
 namespace StreamHouse.Tests.Metadata;
 

@@ -1,9 +1,11 @@
+extern alias storage;
+
 using System.Text;
 using Microsoft.Win32.SafeHandles;
+using storage::StreamHouse.Storage.Files.Systems;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Storage.Files;
-using StreamHouse.Storage.Files.Systems;
 using StreamHouse.Storage.Objects;
 using StreamHouse.Tests.Support;
 

@@ -1,6 +1,8 @@
+extern alias storage;
+
 using System.Collections.Concurrent;
+using storage::StreamHouse.Storage.Files.Systems;
 using StreamHouse.Contracts.Threading;
-using StreamHouse.Storage.Files.Systems;
 using StreamHouse.Storage.NodeLogs;
 
 namespace StreamHouse.Tests.Systems;

@@ -1,7 +1,9 @@
+extern alias storage;
+
 using Microsoft.Win32.SafeHandles;
+using storage::StreamHouse.Storage.Files.Systems;
 using StreamHouse.Contracts;
 using StreamHouse.Storage.Files;
-using StreamHouse.Storage.Files.Systems;
 
 namespace StreamHouse.Tests.Systems;
 
