@@ -24,7 +24,8 @@ internal sealed class OlderServers : IAsyncDisposable
     /// <param name="logs">The server's log.</param>
     public OlderServers(PeerTls tls, Func<string> secret, INodeLinks links, PortSplitter port, ILoggerFactory logs)
     {
-        (_tls, _secret, _calls, _port) = (tls, secret, new(links, this), new(this, port, logs));
+        (_tls, _secret) = (tls, secret);
+        (_calls, _port) = (new(links, this), new(this, port, logs));
         port.PassTo(_port.TryServe, tls.HasAuthority);
     }
 
