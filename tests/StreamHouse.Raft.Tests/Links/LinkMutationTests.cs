@@ -80,7 +80,7 @@ public sealed class LinkMutationTests
             sources[file] = MutatedCore.Mutate(sources[file], code, replacement, index + 1);
         }
         IEnumerable<string> libraries = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-            .Where(path => Path.GetFileName(path).Split('.')[0] is "System" or "Shouldly" or "xunit" or "netstandard");
+            .Where(path => Path.GetFileName(path).Split('.')[0] is "System" or "Microsoft" or "Shouldly" or "xunit" or "netstandard");
         var compilation = CSharpCompilation.Create(
             "MutatedLinks", sources.Select(source => CSharpSyntaxTree.ParseText(source.Value, path: source.Key)),
             libraries.Select(path => MetadataReference.CreateFromFile(path)),
