@@ -140,6 +140,9 @@ spec:
             items:
             - key: peer-secret
               path: peer-secret
+            - key: peer-secret.next
+              path: peer-secret.next
+            optional: true
             secretName: streamhouse-node
         - { name: tmp, emptyDir: {} }
   volumeClaimTemplates:

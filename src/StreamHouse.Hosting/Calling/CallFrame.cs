@@ -25,8 +25,11 @@ internal enum CallLane : byte
     Quick = 0,
     Control = 1,
 
-    /// <summary>Objects and files.</summary>
-    Bulk = 2,
+    /// <summary>Writes of objects.</summary>
+    Storing = 2,
+
+    /// <summary>Reads of objects and files.</summary>
+    Reading = 3,
 }
 
 /// <summary>The header of a frame (docs/internals/links.md).</summary>

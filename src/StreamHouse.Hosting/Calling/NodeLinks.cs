@@ -34,17 +34,19 @@ internal sealed class NodeLinks(LinkTrust trust) : INodeLinks, IDisposable
         }
     }
 
-    /// <summary>Whether a call moves an object or a file.</summary>
-    public static bool IsBulk(string call) => call is CallNames.StoreCopy or CallNames.BuildCopy or CallNames.ReadCopy or CallNames.ReadImage;
-
-    public Task<PooledBytes> CallAsync(string address, string call, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct)
+    public static CallLane LaneOf(string call, IReadOnlyList<ReadOnlyMemory<byte>> request) => call switch
     {
-        bool isQuick = call is CallNames.Write or TransactionCalls.Claim or TransactionCalls.Marker
-            && CallFrame.LengthOf(request) <= IncomingCalls.SmallRequestBytes;
-        return _disposed.IsCancellationRequested
+        CallNames.StoreCopy or CallNames.BuildCopy => CallLane.Storing,
+        CallNames.ReadCopy or CallNames.ReadImage => CallLane.Reading,
+        CallNames.Write or TransactionCalls.Claim or TransactionCalls.Marker when CallFrame.LengthOf(request) <= IncomingCalls.SmallRequestBytes =>
+            CallLane.Quick,
+        _ => CallLane.Control,
+    };
+
+    public Task<PooledBytes> CallAsync(string address, string call, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct) =>
+        _disposed.IsCancellationRequested
             ? Task.FromException<PooledBytes>(new NodeUnavailableException("This server is stopping.") { HadNoEffect = true })
-            : FindOrOpen(address, isQuick ? CallLane.Quick : IsBulk(call) ? CallLane.Bulk : CallLane.Control).CallAsync(call, request, ct);
-    }
+            : FindOrOpen(address, LaneOf(call, request)).CallAsync(call, request, ct);
 
     public async Task<IReadOnlyList<string>> ResolveAsync(string address, CancellationToken ct)
     {

@@ -48,7 +48,8 @@ internal sealed class HttpCalls(INodeLinks links, OlderServers older) : INodeLin
         message.Headers.TryAddWithoutValidation(ClusterSecret.Header, older.Proof);
         try
         {
-            using HttpResponseMessage response = await (NodeLinks.IsBulk(call) ? _bulk : _control).SendAsync(message, ct);
+            bool isBulk = NodeLinks.LaneOf(call, request) is CallLane.Storing or CallLane.Reading;
+            using HttpResponseMessage response = await (isBulk ? _bulk : _control).SendAsync(message, ct);
             return await ReadAsync(address, response, ct);
         }
         catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException or ObjectDisposedException

@@ -40,8 +40,18 @@ internal sealed class LinkSocket : NetworkStream
     /// <summary>Waits for the next byte, and leaves it in the stream. Returns -1 at the end.</summary>
     public async ValueTask<int> PeekAsync() => await ReadAsync(Memory<byte>.Empty) == 0 && _start < _end ? _received[_start] : -1;
 
-    /// <summary>Whether bytes have arrived since the last call. For any thread.</summary>
-    public bool HasHeard() => Interlocked.Exchange(ref _hasHeard, false);
+    /// <summary>Whether bytes have arrived since the last call, or wait for a busy reader. For any thread.</summary>
+    public bool HasHeard()
+    {
+        try
+        {
+            return Interlocked.Exchange(ref _hasHeard, false) || Socket.Available > 0;
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            return false;
+        }
+    }
 
     /// <summary>Ends the connection, and wakes its reader and its writer. For any thread.</summary>
     public void Break()

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Net.Sockets;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Hosting.Peers;
 using StreamHouse.Rpc.Tls;
@@ -16,7 +17,7 @@ internal sealed class ConsoleConnections(ServerIdentity identity, ICluster clust
     public string OwnAddress => Own.Address;
 
     /// <summary>Whether clients need <see cref="ConnectAsync"/>.</summary>
-    public bool UsesTls => Own.UsesTls;
+    public bool AreOwn => Own.UsesTls || peers is not null;
 
     private BoundListener Own => identity.Listeners.Single(l => l.Protocol == BoundListener.Grpc);
 
@@ -25,12 +26,32 @@ internal sealed class ConsoleConnections(ServerIdentity identity, ICluster clust
         Uri server = context.InitialRequestMessage.RequestUri!;
         if (peers is null || IsAt(OwnAddress, server))
         {
-            return await TlsConnector.OpenAsync(PeerTls.EndPointOf(OwnAddress), Own.Tls!.ForItself(), ct);
+            return Own.Tls is { } tls ? await TlsConnector.OpenAsync(PeerTls.EndPointOf(OwnAddress), tls.ForItself(), ct) : await OpenAsync(OwnAddress, ct);
         }
-        string address = cluster.View?.Nodes.Select(node => node.Session.Endpoints)
-            .FirstOrDefault(endpoints => IsAt(endpoints.GetValueOrDefault(BoundListener.Grpc), server))?.GetValueOrDefault(BoundListener.Peers)
+        IReadOnlyDictionary<string, string> other = cluster.View?.Nodes.Select(node => node.Session.Endpoints)
+            .FirstOrDefault(endpoints => IsAt(endpoints.GetValueOrDefault(BoundListener.Grpc), server))
             ?? throw new IOException($"{server.Authority} is not a server of this fleet.");
-        return await peers.ConnectAsync(PeerTls.EndPointOf(address), [SslApplicationProtocol.Http2], ct);
+
+        // Only a server of 0.6.0 can lack a peer port.
+        return other.TryGetValue(BoundListener.Peers, out string? address)
+            ? await peers.ConnectAsync(PeerTls.EndPointOf(address), [SslApplicationProtocol.Http2], ct)
+            : peers.HasAuthority ? throw new IOException($"{server.Authority} has no certificate for other servers.")
+            : await OpenAsync(other[BoundListener.Grpc], ct);
+    }
+
+    private static async Task<Stream> OpenAsync(string address, CancellationToken ct)
+    {
+        Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            await socket.ConnectAsync(PeerTls.EndPointOf(address), ct);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
     }
 
     private static bool IsAt(string? address, Uri server) => address is not null && new Uri(address).Authority == server.Authority;

@@ -20,12 +20,12 @@ internal sealed class ConsoleUser(Caller caller, ConsoleConnections connections)
     public StreamHouseClient CreateClient() => new(new StreamHouseClientOptions
     {
         Addresses = [connections.OwnAddress],
-        ConnectCallback = connections.UsesTls ? connections.ConnectAsync : null,
+        ConnectCallback = connections.AreOwn ? connections.ConnectAsync : null,
         ConnectionsPerAddress = 1,
         ClientId = ConsoleHost.ClientId,
         Login = new LoginOptions { Token = caller.Access.Passes.Issue(caller.Login, caller.Origin.Address) },
 
-        // The pass goes only to this cluster's servers, and has TLS wherever they have.
+        // The pass goes only to this cluster's servers, and has TLS on its way to another one.
         AllowClearTextLogin = true,
     });
 

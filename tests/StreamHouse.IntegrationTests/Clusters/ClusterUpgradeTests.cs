@@ -80,8 +80,9 @@ public sealed class ClusterUpgradeTests(ITestOutputHelper output) : IAsyncDispos
 
     private async Task StartAsync(string name, string program)
     {
-        ServerProcess process = _site.NodeOf(name, name == "api" ? "Role=Api" : $"KafkaPort={_kafkaPorts[name]}")
-            .LaunchProcess(shell: $"exec '{program}' \"$@\"");
+        string endpoints = Path.Combine(Directory.CreateDirectory(_site.PathOf(name)).FullName, "endpoints.json");
+        string[] own = name == "api" ? ["Role=Api", $"EndpointsFile={endpoints}"] : [$"KafkaPort={_kafkaPorts[name]}"];
+        ServerProcess process = _site.NodeOf(name, own).LaunchProcess(shell: $"exec '{program}' \"$@\"");
         _runs.Add((name, _nodes[name] = process));
         await process.WaitUntilReadyAsync();
         using HttpClient http = new() { BaseAddress = process.Http };

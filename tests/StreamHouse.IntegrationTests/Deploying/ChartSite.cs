@@ -155,7 +155,8 @@ internal sealed class ChartSite : IAsyncDisposable
             string folder = Directory.CreateDirectory($"{_folder}/{pod.Name}{mount.MountPath}").FullName;
             V1Volume? volume = pod.Template.Spec.Volumes.SingleOrDefault(v => v.Name == mount.Name);
             IDictionary<string, string> data = DataOf(volume?.Secret?.SecretName, volume?.ConfigMap?.Name);
-            foreach (V1KeyToPath item in volume?.Secret?.Items ?? [.. data.Keys.Select(key => new V1KeyToPath { Key = key, Path = key })])
+            foreach (V1KeyToPath item in volume?.Secret?.Items?.Where(item => volume.Secret.Optional != true || data.ContainsKey(item.Key))
+                ?? data.Keys.Select(key => new V1KeyToPath { Key = key, Path = key }))
             {
                 File.WriteAllText(Path.Combine(folder, item.Path), data[item.Key]);
             }

@@ -31,6 +31,7 @@ public sealed class LinkMutationTests
         (nameof(LinkTests.A_cut_ends_the_link_at_both_ends), "Link", "_silentPings >= SilentPingsMax", "false"),
         (nameof(LinkTests.A_half_open_link_ends_at_both_ends), "LinkPort", "link.KeepAlive(trust.PingInterval);", ""),
         (nameof(LinkTests.Pings_keep_a_quiet_link_and_one_whose_frame_trickles_in), "Link", "_turn.CurrentCount > 0", "false"),
+        (nameof(LinkTests.A_busy_reader_does_not_count_as_silence_of_the_other_end), "LinkSocket", "Socket.Available > 0", "false"),
         (nameof(LinkTests.A_server_with_another_key_gets_no_hello), "LinkTrust", "_keys.Accepts(certificate)", "true"),
         (nameof(LinkTests.A_client_without_a_certificate_reaches_no_protocol), "LinkTrust", "return false;", "return shown is null;"),
         (nameof(LinkTests.The_marks_of_a_certificate_are_worthless_in_another), "LinkKeys", "HashData(key, «data»)", "new byte[1]"),

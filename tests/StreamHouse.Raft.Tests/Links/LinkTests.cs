@@ -145,6 +145,20 @@ public sealed class LinkTests
         answer.IsCompleted.ShouldBeFalse();
     }
 
+    [Fact(Timeout = Limit), Full]
+    public async Task A_busy_reader_does_not_count_as_silence_of_the_other_end()
+    {
+        using LinkRig rig = new(Hasty());
+        (Link near, Link far) = await rig.OpenAsync(Hasty());
+        (int pings, TaskCompletionSource overdue) = (0, new(TaskCreationOptions.RunContinuationsAsynchronously));
+        far.OnPing = () => _ = ++pings > Link.SilentPingsMax + 1 && overdue.TrySetResult();
+
+        await overdue.Task;
+
+        await near.SendNoteAsync([7]);
+        (await ReadAsync(far)).ShouldBe([7]);
+    }
+
     [Fact(Timeout = Limit)]
     public async Task A_server_with_another_key_gets_no_hello()
     {

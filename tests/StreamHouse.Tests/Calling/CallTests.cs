@@ -178,7 +178,7 @@ public sealed class CallTests : IDisposable
         LinkHandler serve = _port.Services[LinkService.Calls];
         _port.Services[LinkService.Calls] = async (link, lane) =>
         {
-            await (lane is [(byte)CallLane.Bulk] ? link.AnswerAsync(LinkFault.None).AsTask() : serve(link, lane));
+            await (lane is [(byte)CallLane.Storing] ? link.AnswerAsync(LinkFault.None).AsTask() : serve(link, lane));
             frozen.TrySetResult(link);
             await thawed.Task;
         };
@@ -186,7 +186,7 @@ public sealed class CallTests : IDisposable
         Task<PooledBytes> stuck = CallAsync(new byte[48 << 20], CallNames.StoreCopy, giveUp.Token);
         (await (await frozen.Task).ReadLengthAsync(int.MaxValue)).ShouldBeGreaterThan(48 << 20);
 
-        (await CallAsync([1])).Length.ShouldBe(1);
+        (await CallAsync([1], CallNames.ReadCopy)).Length.ShouldBe(1);
         await giveUp.CancelAsync();
 
         (await Record.ExceptionAsync(() => stuck.WaitAsync(Eventually.Limit, Ct)) is OperationCanceledException or NodeUnavailableException).ShouldBeTrue();

@@ -86,7 +86,11 @@ template:
 {{- if eq $values.mode "cluster" }}
 secret:
   folder: /etc/streamhouse
-  secret: { secretName: {{ include "streamhouse.secret" .root }}, defaultMode: 288, items: [{ key: peer-secret, path: peer-secret }] }
+  secret:
+    secretName: {{ include "streamhouse.secret" .root }}
+    defaultMode: 288
+    optional: true
+    items: [{ key: peer-secret, path: peer-secret }, { key: peer-secret.next, path: peer-secret.next }]
 {{- end }}
 {{- with $values.tls.secret }}
 tls:
