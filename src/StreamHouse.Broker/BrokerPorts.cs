@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Cluster;
+using StreamHouse.Broker.Compaction.Spilling;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Mirroring.Links;
@@ -49,6 +50,9 @@ public sealed record BrokerPorts(
 
     /// <summary>Wraps the store from which readers load blocks of segments. Null without a disk cache.</summary>
     public Func<IObjectStore, IObjectStore>? CacheReads { get; init; }
+
+    /// <summary>Takes the keys that compaction cannot hold in memory. Without it, a partition with that many keys takes several passes.</summary>
+    public IScratchSpace? Scratch { get; init; }
 
     /// <summary>Checks the records of topics that demand schemas. Without it, those settings have no effect.</summary>
     public IPayloadCheck? Payloads { get; init; }

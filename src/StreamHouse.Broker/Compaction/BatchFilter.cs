@@ -4,56 +4,34 @@ using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Compaction;
 
-/// <summary>
-/// Decides which records a pass keeps. <see cref="Map"/> first collects the keys of the dirty records. <see cref="Filter"/> then copies the kept
-/// records. Both throw <see cref="RecordFormatException"/> for a batch that cannot be read. Not thread-safe.
-/// </summary>
-internal sealed class BatchFilter(TopicConfig config, CompactionState state, CompactionServices services) : IDisposable
+/// <summary>Decides which records a pass keeps, and copies them. Not thread-safe.</summary>
+internal sealed class BatchFilter(TopicConfig config, CompactionState state, IReplacedRecords replaced, CompactionServices services) : IDisposable
 {
-    /// <summary>A call returns after about this many decompressed bytes, so that requests do not wait long for the thread.</summary>
-    public const int StepBytes = 512 << 10;
-
-    private readonly KeyMap _keys = new(services.Merging.Buffers, services.Options.KeyMapBytesMax, state.CleanableEnd - state.CompactedOffset);
     private readonly RecordBatchReader _reader = ServerReaders.OfLogs(services.DecompressedBytesMax);
     private readonly RecordBatchRewriter _rewriter = new(ServerReaders.LimitOfLogs(services.DecompressedBytesMax));
     private bool[] _keep = [];
 
-    /// <summary>The end of the records that the pass compacts. It moves back if the key map gets full.</summary>
-    public long End { get; private set; } = state.CleanableEnd;
+    /// <summary>The end of the records that the pass compacts.</summary>
+    public long End { get; } = replaced.End;
 
     /// <summary>Tombstones from this offset on do not expire.</summary>
     public long TombstoneFence { get; init; } = long.MaxValue;
 
     /// <summary>While clocks disagree, tombstones expire by the earlier one, and get their time from the later. That one leads by this much.</summary>
-    public long StampLeadMs { get; set; }
-
-    /// <summary>The number of dirty keys.</summary>
-    public int Keys => _keys.Count;
-
-    /// <summary>Adds the keys of the first batches to the map, and removes those batches from <paramref name="batches"/>.</summary>
-    /// <returns>The bytes processed.</returns>
-    public long Map(ref ReadOnlyMemory<byte> batches, AbortedBatches aborted)
-    {
-        long bytes = 0;
-        RecordBatchWalker walker = new(batches.Span);
-        while (bytes < StepBytes && walker.MoveNext())
-        {
-            RecordBatchView batch = walker.Current;
-            bool isDirty = batch.NextOffset > state.CompactedOffset && batch.BaseOffset < End && !batch.IsControl;
-            bytes += isDirty && !aborted.Contains(batch) ? MapRecords(batch) : batch.Bytes.Length;
-        }
-        return EndStep(ref batches, walker.NextPosition, bytes);
-    }
+    public long StampLeadMs { get; init; }
 
     /// <summary>
     /// Adds the kept records of the first batches to <paramref name="output"/>, and removes those batches from <paramref name="batches"/>.
+    /// <see cref="PrepareAsync"/> must follow each call.
     /// </summary>
     /// <returns>The bytes processed.</returns>
+    /// <exception cref="RecordFormatException">A batch cannot be read.</exception>
     public long Filter(ref ReadOnlyMemory<byte> batches, AbortedBatches aborted, long nowMs, CompactedSlice output)
     {
         long bytes = 0;
+        int position = 0;
         RecordBatchWalker walker = new(batches.Span);
-        while (bytes < StepBytes && walker.MoveNext())
+        while (bytes < ReadPace.StepBytes && walker.MoveNext())
         {
             RecordBatchView batch = walker.Current;
             if (batch.RecordCount == 0 || (batch.NextOffset <= End && aborted.Contains(batch)))
@@ -61,47 +39,35 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
                 output.Skip(batch);
                 bytes += batch.Bytes.Length;
             }
-            else
+            else if (replaced.TryPrepare(batch))
             {
                 bytes += FilterRecords(batch, nowMs, output);
             }
+            else
+            {
+                break;
+            }
+            position = walker.NextPosition;
         }
-        return EndStep(ref batches, walker.NextPosition, bytes);
-    }
 
-    public void Dispose()
-    {
-        _keys.Dispose();
-        _reader.Dispose();
-        _rewriter.Dispose();
-    }
-
-    private static bool IsCommitMarker(in Record record) =>
-        ControlRecord.TryParse(record, out ControlRecord marker) == RecordBatchError.None && marker.Type == ControlRecordType.Commit;
-
-    // A pass pauses between its steps, and other readers may wait for the memory of a large batch.
-    private long EndStep(ref ReadOnlyMemory<byte> batches, int position, long bytes)
-    {
+        // A pass pauses between its steps, and other readers may wait for the memory of a large batch.
         _reader.Clear();
         _rewriter.Clear();
         batches = batches[position..];
         return bytes;
     }
 
-    private int MapRecords(in RecordBatchView batch)
+    /// <summary>Loads what the next call of <see cref="Filter"/> needs.</summary>
+    public ValueTask PrepareAsync(CancellationToken ct) => replaced.LoadAsync(ct);
+
+    public void Dispose()
     {
-        RecordReader records = _reader.Open(batch.Bytes);
-        for (int i = 0; MoveNext(ref records, i); i++)
-        {
-            ref readonly Record record = ref records.Current;
-            if (record.Offset >= state.CompactedOffset && !record.IsKeyNull && !_keys.TryPut(record.Key.Span, record.Offset))
-            {
-                End = record.Offset;
-                break;
-            }
-        }
-        return RecordBatchLayout.Records + records.PayloadBytes;
+        _reader.Dispose();
+        _rewriter.Dispose();
     }
+
+    private static bool IsCommitMarker(in Record record) =>
+        ControlRecord.TryParse(record, out ControlRecord marker) == RecordBatchError.None && marker.Type == ControlRecordType.Commit;
 
     private int FilterRecords(in RecordBatchView batch, long nowMs, CompactedSlice output)
     {
@@ -162,11 +128,11 @@ internal sealed class BatchFilter(TopicConfig config, CompactionState state, Com
     {
         if (index % KeyMap.PrefetchedRecords == 0)
         {
-            _keys.Prefetch(records);
+            replaced.Prefetch(records);
         }
         return records.MoveNext();
     }
 
     // A record without a key is from before the topic was compacted. No later record replaces it, so its removal would be a loss.
-    private bool IsNewest(in Record record) => record.IsKeyNull || _keys.Find(record.Key.Span) <= record.Offset;
+    private bool IsNewest(in Record record) => record.IsKeyNull || !replaced.Contains(record);
 }

@@ -20,7 +20,7 @@ public sealed record CompactionOptions
     [Range(typeof(TimeSpan), "00:00:00", "7.00:00:00")]
     public TimeSpan DirtyWaitMax { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>Memory for the keys of one pass, in bytes. A partition with more dirty keys takes several passes. 1 KiB to 128 MiB.</summary>
+    /// <summary>Memory for the keys of one pass, in bytes. More dirty keys go to a scratch file. 1 KiB to 128 MiB.</summary>
     [Range(1 << 10, 128 << 20)]
     public int KeyMapBytesMax { get; init; } = 32 << 20;
 

@@ -1,3 +1,4 @@
+using StreamHouse.Broker.Compaction.Spilling;
 using StreamHouse.Broker.Merging;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
@@ -9,8 +10,8 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Compaction;
 
 /// <summary>
-/// One pass over a partition. It collects the dirty keys, and then rewrites the log from its start, one object after the other. The last commit moves
-/// the compacted offset. A pass that ends early leaves a correct log, because only tombstones below that offset expire.
+/// One pass over a partition. It finds the replaced records, and then rewrites the log from its start, one object after the other. The last commit
+/// moves the compacted offset. A pass that ends early leaves a correct log, because only tombstones below that offset expire.
 /// </summary>
 /// <param name="writer">The partition.</param>
 /// <param name="config">The topic's settings. The pass ends when they change.</param>
@@ -24,35 +25,45 @@ internal sealed class CompactionPass(PartitionWriter writer, TopicConfig config,
     private readonly BrokerPorts _ports = services.Ports;
     private readonly long _began = services.Ports.Clock.GetTimestamp();
     private readonly SliceReader _reader = new(writer, services);
-    private readonly BatchFilter _filter = new(config, state, services) { TombstoneFence = writer.Merges.TombstoneFence };
+    private readonly long _tombstoneFence = writer.Merges.TombstoneFence;
     private readonly CompactedSlice _output = new(config, services);
     private int _conflicts;
     private bool _isObsolete;
 
     /// <summary>The number of dirty keys.</summary>
-    public int Keys => _filter.Keys;
+    public long Keys { get; private set; }
+
+    /// <summary>See <see cref="BatchFilter.StampLeadMs"/>.</summary>
+    public long StampLeadMs { get; init; }
+
+    /// <summary>Takes the keys if they do not fit into memory. Without it, the pass ends where the memory is full.</summary>
+    public IScratchSpace? Scratch { get; init; }
 
     // Use the store's clock, because all leaders of the partition share it.
-    /// <summary>See <see cref="BatchFilter.StampLeadMs"/>.</summary>
-    public long StampLeadMs { init => _filter.StampLeadMs = value; }
-
     private long NowMs => state.NowMs + (long)_ports.Clock.GetElapsedTime(_began).TotalMilliseconds;
 
-    // Once true, this stays true, because the key map may be incomplete by then.
+    // Once true, this stays true, because the search may be incomplete by then.
     private bool IsObsolete => _isObsolete |= !writer.IsOpen || !writer.Config.Equals(config);
 
     /// <summary>Runs the pass.</summary>
     /// <returns>The new compacted offset. Null if the pass has ended early.</returns>
+    /// <exception cref="SpillException"><see cref="Scratch"/> has failed.</exception>
     public async Task<long?> RunAsync(CancellationToken ct)
     {
-        await MapAsync(ct);
+        await using ReplacedSearch search = new(state, _reader, services, () => IsObsolete);
+        if (await search.RunAsync(Scratch, ct) is not { } replaced)
+        {
+            return null;
+        }
+        Keys = search.Keys;
+        using BatchFilter filter = new(config, state, replaced, services) { TombstoneFence = _tombstoneFence, StampLeadMs = StampLeadMs };
         long from = state.LogStartOffset;
         while (_conflicts <= ConflictsMax)
         {
-            switch (await RewriteAsync(from, ct))
+            switch (await RewriteAsync(filter, from, ct))
             {
                 case CompactionOutcome.Committed:
-                    return _filter.End;
+                    return filter.End;
                 case CompactionOutcome.Outdated:
                     _conflicts++;
                     from = _output.Replaced[0].Row.BaseOffset;
@@ -68,52 +79,38 @@ internal sealed class CompactionPass(PartitionWriter writer, TopicConfig config,
     public void Dispose()
     {
         _reader.Dispose();
-        _filter.Dispose();
         _output.Dispose();
     }
 
-    private async Task MapAsync(CancellationToken ct)
-    {
-        long from = state.CompactedOffset;
-        while (from < _filter.End && !IsObsolete)
-        {
-            (List<CompactionSlice> slices, from) = await _reader.NextAsync(from, _filter.End, _ => true, ct);
-            foreach (CompactionSlice slice in slices.TakeWhile(s => s.Row.BaseOffset < _filter.End))
-            {
-                await _reader.ProcessAsync(slice.Row, _filter.Map, ct);
-            }
-        }
-    }
-
     // After a conflict, the output still names the rows that were not replaced.
-    private async Task<CompactionOutcome> RewriteAsync(long from, CancellationToken ct)
+    private async Task<CompactionOutcome> RewriteAsync(BatchFilter filter, long from, CancellationToken ct)
     {
-        while (from < _filter.End)
+        while (from < filter.End)
         {
             if (IsObsolete)
             {
                 return CompactionOutcome.Fenced;
             }
-            (List<CompactionSlice> slices, from) = await _reader.NextAsync(from, _filter.End, MayChange, ct);
+            (List<CompactionSlice> slices, from) = await _reader.NextAsync(from, filter.End, MayChange, ct);
             foreach (CompactionSlice slice in slices)
             {
                 if (!_output.CanTake(slice) && await CommitAsync(compactedOffset: 0, ct) is not CompactionOutcome.Committed and var refusal)
                 {
                     return refusal;
                 }
-                await FilterAsync(slice, ct);
+                await FilterAsync(filter, slice, ct);
             }
         }
-        return await CommitAsync(_filter.End, ct);
+        return await CommitAsync(filter.End, ct);
     }
 
     private bool MayChange(CompactionSlice slice) =>
         state.CleanableEnd > state.CompactedOffset || CompactionPolicy.TombstonesDueAt(slice.TombstonesSinceMs, config) <= NowMs;
 
-    private async Task FilterAsync(CompactionSlice slice, CancellationToken ct)
+    private async Task FilterAsync(BatchFilter filter, CompactionSlice slice, CancellationToken ct)
     {
         _output.Begin(slice);
-        await _reader.ProcessAsync(slice.Row, (ref batches, aborted) => _filter.Filter(ref batches, aborted, NowMs, _output), ct);
+        await _reader.ProcessAsync(slice.Row, (ref batches, aborted) => filter.Filter(ref batches, aborted, NowMs, _output), filter.PrepareAsync, ct);
         _output.End();
         if (!_output.HasLastChanged && slice.Row.Length >= services.Sizes.LargeSliceBytes)
         {

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Clocks;
+using StreamHouse.Broker.Compaction.Spilling;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Contracts.Diagnostics;
@@ -69,6 +70,12 @@ internal sealed class Compactor(LedPartitions led, CompactionServices services) 
             partition.Backoff = 0;
             return hasMore;
         }
+        catch (SpillException e)
+        {
+            Log.CannotSpill(_logger, partition.Writer.Topic, partition.Writer.Partition.Partition, e.Message);
+            partition.SpillsFrom = partition.Goal;
+            return true;
+        }
         catch (Exception e) when (e is (IOException and not MetadataUnavailableException) or RecordFormatException)
         {
             services.Ports.Metrics.CompactionFailed();
@@ -120,6 +127,7 @@ internal sealed class Compactor(LedPartitions led, CompactionServices services) 
         using CompactionPass pass = new(writer, config, isDirtyDue ? state : state with { CleanableEnd = state.CompactedOffset }, services)
         {
             StampLeadMs = leadMs,
+            Scratch = state.CompactedOffset >= partition.SpillsFrom ? services.Ports.Scratch : null,
         };
         if (await pass.RunAsync(ct) is not { } compacted)
         {
@@ -155,6 +163,9 @@ internal sealed class Compactor(LedPartitions led, CompactionServices services) 
 
         /// <summary>Passes continue up to this offset, regardless of the dirty ratio.</summary>
         public long Goal { get; set; }
+
+        /// <summary>After a failed spill, passes use only memory up to this offset. Otherwise each of them would try the same spill first.</summary>
+        public long SpillsFrom { get; set; }
 
         /// <summary>The last check that found nothing to do, and how long its result holds.</summary>
         public (long End, TopicConfig Config, long CheckedAt, long WaitMs)? Idle { get; set; }

@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
-using StreamHouse.Contracts.Buffers;
 using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Compaction;
@@ -13,7 +12,7 @@ namespace StreamHouse.Broker.Compaction;
 /// The buffer begins with a table of slots, with linear probing. A slot has the key's hash and the position of its entry. The entries follow the
 /// table: offset, length, key.
 /// </remarks>
-internal sealed class KeyMap : IDisposable
+internal sealed class KeyMap
 {
     /// <summary>Longer keys are represented by their digests.</summary>
     public const int KeyBytesMax = 128;
@@ -24,26 +23,26 @@ internal sealed class KeyMap : IDisposable
     private const int EntryHeadBytes = sizeof(long) + sizeof(byte);
     private const byte DigestLength = KeyBytesMax + 1;
 
-    private readonly SharedBuffer _buffer;
-    private readonly int _bytes;
+    private readonly Memory<byte> _memory;
     private readonly int _slots;
     private int _used;
 
-    /// <param name="pool">Supplies the memory.</param>
-    /// <param name="bytesMax">The most memory to use, at least 1 KiB.</param>
-    /// <param name="keysMax">The caller adds no more keys than this. A small number saves memory.</param>
-    public KeyMap(BufferPool pool, int bytesMax, long keysMax)
+    /// <param name="memory">Holds the map. It needs 512 bytes, or what <see cref="BytesFor"/> returns. Its content does not matter.</param>
+    /// <param name="keysMax">The caller adds no more keys than this. With a small number, the map touches less memory.</param>
+    public KeyMap(Memory<byte> memory, long keysMax)
     {
-        long keys = Math.Clamp(keysMax, 2, bytesMax);
-        _slots = (int)Math.Min(2 * keys, bytesMax / 4 / sizeof(ulong));
+        _memory = memory;
+        _slots = SlotsFor(memory.Length, keysMax);
         _used = _slots * sizeof(ulong);
-        _bytes = (int)Math.Min(bytesMax, _used + (keys * (EntryHeadBytes + KeyBytesMax)));
-        _buffer = pool.Rent(_bytes);
-        _buffer.Span[.._used].Clear();
+        memory.Span[.._used].Clear();
     }
 
     /// <summary>The number of keys.</summary>
     public int Count { get; private set; }
+
+    /// <summary>Returns the size of a map that holds any <paramref name="keysMax"/> keys, or <paramref name="bytesMax"/> if that is less.</summary>
+    public static int BytesFor(int bytesMax, long keysMax) =>
+        (int)Math.Min(bytesMax, (SlotsFor(bytesMax, keysMax) * sizeof(ulong)) + (Math.Clamp(keysMax, 2, bytesMax) * (EntryHeadBytes + KeyBytesMax)));
 
     /// <summary>Sets the offset of a key.</summary>
     /// <returns>False if the key is new and the map is full.</returns>
@@ -52,11 +51,11 @@ internal sealed class KeyMap : IDisposable
         scoped ReadOnlySpan<byte> stored = key.Length <= KeyBytesMax ? key : Digest(key, stackalloc byte[SHA256.HashSizeInBytes]);
         byte length = (byte)Math.Min(key.Length, DigestLength);
         uint hash = Hash(stored);
-        Span<byte> memory = _buffer.Span;
+        Span<byte> memory = _memory.Span;
         ref ulong slot = ref FindSlot(memory, stored, length, hash);
         if (slot == 0)
         {
-            if (Count >= _slots * 3L / 4 || EntryHeadBytes + stored.Length > _bytes - _used)
+            if (Count >= _slots * 3L / 4 || EntryHeadBytes + stored.Length > memory.Length - _used)
             {
                 return false;
             }
@@ -78,7 +77,7 @@ internal sealed class KeyMap : IDisposable
             return -1;
         }
         scoped ReadOnlySpan<byte> stored = key.Length <= KeyBytesMax ? key : Digest(key, stackalloc byte[SHA256.HashSizeInBytes]);
-        Span<byte> memory = _buffer.Span;
+        Span<byte> memory = _memory.Span;
         ulong slot = FindSlot(memory, stored, (byte)Math.Min(key.Length, DigestLength), Hash(stored));
         return slot == 0 ? -1 : MemoryMarshal.Read<long>(memory[(int)(uint)slot..]);
     }
@@ -88,7 +87,7 @@ internal sealed class KeyMap : IDisposable
     /// </summary>
     public void Prefetch(RecordReader records)
     {
-        Span<byte> memory = _buffer.Span;
+        Span<byte> memory = _memory.Span;
         Span<ulong> slots = MemoryMarshal.Cast<byte, ulong>(memory);
         Span<int> places = stackalloc int[PrefetchedRecords];
         int count = 0;
@@ -109,7 +108,7 @@ internal sealed class KeyMap : IDisposable
         }
     }
 
-    public void Dispose() => _buffer.Release();
+    private static int SlotsFor(int bytes, long keysMax) => (int)Math.Min(2 * Math.Clamp(keysMax, 2, bytes), bytes / 4 / sizeof(ulong));
 
     private static ReadOnlySpan<byte> Digest(ReadOnlySpan<byte> key, Span<byte> digest) => digest[..SHA256.HashData(key, digest)];
 

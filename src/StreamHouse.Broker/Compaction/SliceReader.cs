@@ -12,22 +12,22 @@ namespace StreamHouse.Broker.Compaction;
 /// <returns>The bytes processed, counted after decompression.</returns>
 internal delegate long BatchStep(ref ReadOnlyMemory<byte> batches, AbortedBatches aborted);
 
+/// <summary>Does the I/O that a <see cref="BatchStep"/> needs before it can continue.</summary>
+internal delegate ValueTask AfterStep(CancellationToken ct);
+
 /// <summary>Reads the slices of one partition for a pass, a few at a time and no faster than the rate limit. Not thread-safe.</summary>
 internal sealed class SliceReader(PartitionWriter writer, CompactionServices services) : IDisposable
 {
     private const int PageRows = 500;
 
-    // A pass yields its thread to requests after each step, even if it is below the rate limit.
-    private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(1);
-
     private readonly MergedPartition _partition = new(writer);
     private readonly RunReader _reader = new(services.Merging);
-    private readonly TimeProvider _clock = services.Ports.Clock;
     private readonly Dictionary<long, ReadOnlyMemory<byte>> _loaded = [];
     private AbortedBatches _aborted = new([]);
     private SharedBuffer? _buffer;
-    private long _pacedAt = services.Ports.Clock.GetTimestamp();
-    private long _unpacedBytes;
+
+    /// <summary>The rate limit, which also applies to the pass's other reads.</summary>
+    public ReadPace Pace { get; } = new(services.Options.BytesPerSecondMax, services.Ports.Clock);
 
     /// <summary>Finds the next wanted slices that overlap a range, and loads the small ones together.</summary>
     /// <returns>The slices, and the offset at which the next call continues. <see cref="ProcessAsync"/> accepts the slices until that call.</returns>
@@ -67,11 +67,11 @@ internal sealed class SliceReader(PartitionWriter writer, CompactionServices ser
 
     /// <summary>Passes all batches of a slice to <paramref name="step"/>. A large slice is read piece by piece.</summary>
     /// <exception cref="IOException">The slice cannot be read.</exception>
-    public async Task ProcessAsync(SegmentRow row, BatchStep step, CancellationToken ct)
+    public async Task ProcessAsync(SegmentRow row, BatchStep step, AfterStep? afterStep, CancellationToken ct)
     {
         if (_loaded.TryGetValue(row.BaseOffset, out ReadOnlyMemory<byte> batches))
         {
-            await StepThroughAsync(batches, step, ct);
+            await StepThroughAsync(batches, step, afterStep, ct);
             return;
         }
         using SourceObject source = new(row, services.Merging);
@@ -80,7 +80,7 @@ internal sealed class SliceReader(PartitionWriter writer, CompactionServices ser
         {
             Memory<byte> piece = Rent((int)Math.Min(pieceBytes, row.Length - at.Position)).Memory;
             (int length, long next) = await ReadPieceAsync(source, row, at, piece, ct);
-            await StepThroughAsync(piece[..length], step, ct);
+            await StepThroughAsync(piece[..length], step, afterStep, ct);
             at = (at.Position + length, next);
             pieceBytes *= length == 0 ? 2 : 1;
         }
@@ -151,24 +151,15 @@ internal sealed class SliceReader(PartitionWriter writer, CompactionServices ser
         }
     }
 
-    private async Task StepThroughAsync(ReadOnlyMemory<byte> batches, BatchStep step, CancellationToken ct)
+    private async Task StepThroughAsync(ReadOnlyMemory<byte> batches, BatchStep step, AfterStep? afterStep, CancellationToken ct)
     {
         while (!batches.IsEmpty)
         {
-            await PaceAsync(step(ref batches, _aborted), ct);
+            await Pace.CountAsync(step(ref batches, _aborted), ct);
+            if (afterStep is not null)
+            {
+                await afterStep(ct);
+            }
         }
-    }
-
-    // Counts processed bytes. After each step, it yields the thread and enforces the rate limit.
-    private async ValueTask PaceAsync(long bytes, CancellationToken ct)
-    {
-        _unpacedBytes += bytes;
-        if (_unpacedBytes < Math.Min(BatchFilter.StepBytes, services.Options.BytesPerSecondMax / 16))
-        {
-            return;
-        }
-        TimeSpan pause = TimeSpan.FromSeconds((double)_unpacedBytes / services.Options.BytesPerSecondMax) - _clock.GetElapsedTime(_pacedAt);
-        await Task.Delay(pause > PauseMin ? pause : PauseMin, _clock, ct);
-        (_pacedAt, _unpacedBytes) = (_clock.GetTimestamp(), 0);
     }
 }

@@ -33,6 +33,7 @@ using StreamHouse.Storage.Checkpoints;
 using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Metadata.Postgres;
 using StreamHouse.Storage.Objects;
+using StreamHouse.Storage.Scratch;
 using StreamHouse.Storage.Threads;
 
 namespace StreamHouse.Hosting.Engines;
@@ -163,6 +164,7 @@ internal sealed class Engine : IAsyncDisposable
             PrepareMemory = MemoryPages.Prepare,
             AllocateHugePages = MemoryPages.HasHugePages ? MemoryPages.AllocateForDisk : null,
             CacheReads = OpenCache(host, stores.Metadata, metrics, loops, undo),
+            Scratch = ChooseScratch(folder, settings),
             Tracer = tracer,
             Payloads = registry.Payloads,
             LetterMasks = new LetterMasks(access),
@@ -215,6 +217,13 @@ internal sealed class Engine : IAsyncDisposable
             Metrics = metrics,
             Collector = collector,
         };
+    }
+
+    private static ScratchFolder ChooseScratch(DataFolder? folder, ServerSettings settings)
+    {
+        // A node refuses records when only its reserve is left, so scratch files stay well above that.
+        long keptFreeBytes = 2 * settings.Get<ClusterOptions>().ReservedBytes;
+        return folder is null ? ScratchFolder.Shared(Path.GetTempPath(), keptFreeBytes) : ScratchFolder.Own(folder.Path, keptFreeBytes);
     }
 
     private static Func<IObjectStore, IObjectStore>? OpenCache(

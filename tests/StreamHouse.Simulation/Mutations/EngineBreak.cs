@@ -42,6 +42,15 @@ internal enum EngineBreak
     /// <summary>Lets records of aborted transactions replace older values.</summary>
     MapAbortedRecords,
 
+    /// <summary>Does the same, but only in a pass that spills its keys.</summary>
+    SpillAbortedRecords,
+
+    /// <summary>Spills no keys of compacted records, so that these are never replaced.</summary>
+    SpillOnlyDirtyKeys,
+
+    /// <summary>Continues when the keys of a bin do not fit into the map.</summary>
+    SkipKeysOfFullBin,
+
     /// <summary>Drops the batches of a failed upload.</summary>
     DropFailedUpload,
 

@@ -11,7 +11,7 @@ namespace StreamHouse.Simulation.Scenarios;
 
 /// <summary>
 /// One compacted partition with idempotent and transactional writers, under all faults: in a unified server, or in a fleet with or without an API
-/// server. In most runs the key map is too small for the keys.
+/// server. In most runs the key map is too small, so the keys are spilled. The smallest map is too small for a bin too.
 /// </summary>
 internal sealed class CompactedTopic : Scenario
 {
@@ -66,7 +66,7 @@ internal sealed class CompactedTopic : Scenario
         CompactionOptions compaction = new()
         {
             Interval = TimeSpan.FromSeconds(run.Random.Chance(0.7) ? 1 : 12), DirtyBytesMin = 2000, DirtyWaitMax = TimeSpan.FromSeconds(10),
-            KeyMapBytesMax = run.Random.Chance(0.7) ? 1 << 10 : 1 << 20, BytesPerSecondMax = 64 << 10,
+            KeyMapBytesMax = run.Random.Pick<int>([1 << 10, 1 << 10, 3 << 9, 1 << 20]), BytesPerSecondMax = 64 << 10,
         };
         bool byReference = run.Random.Chance(0.7);
         int nodes = isFleet ? run.Random.Between(2, 3) : 1;

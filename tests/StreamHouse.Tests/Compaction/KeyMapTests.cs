@@ -1,20 +1,17 @@
 using System.Security.Cryptography;
 using StreamHouse.Broker.Compaction;
-using StreamHouse.Contracts.Buffers;
 
 namespace StreamHouse.Tests.Compaction;
 
 public sealed class KeyMapTests
 {
-    private readonly BufferPool _pool = new(1 << 20);
-
     [Fact]
     public void Keys_that_look_alike_stay_apart()
     {
         byte[] large = new byte[100_000];
         byte[][] keys =
             [[], [0], [0, 0], [0, 0, 0], [0, 0, 1], new byte[KeyMap.KeyBytesMax], new byte[KeyMap.KeyBytesMax + 1], large, SHA256.HashData(large)];
-        using KeyMap map = new(_pool, 1 << 10, keys.Length);
+        KeyMap map = new(new byte[1 << 10], keys.Length);
 
         for (int i = 0; i < keys.Length; i++)
         {
@@ -30,7 +27,7 @@ public sealed class KeyMapTests
     public void Keys_with_the_same_hash_stay_apart_and_a_full_map_still_takes_known_keys()
     {
         const int bytes = 12 << 20;
-        using KeyMap map = new(_pool, bytes, long.MaxValue);
+        KeyMap map = new(new byte[KeyMap.BytesFor(bytes, long.MaxValue)], long.MaxValue);
         long count = 0;
         while (map.TryPut(KeyOf(count), count))
         {
@@ -42,7 +39,7 @@ public sealed class KeyMapTests
         map.Find(KeyOf(count)).ShouldBe(-1);
         map.TryPut(KeyOf(0), 77).ShouldBeTrue();
         map.Find(KeyOf(0)).ShouldBe(77);
-        _pool.Bytes.ShouldBe(16 << 20);
+        KeyMap.BytesFor(bytes, long.MaxValue).ShouldBe(bytes);
 
         static byte[] KeyOf(long number) => BitConverter.GetBytes(unchecked((ulong)number * 0x9E3779B97F4A7C15));
     }

@@ -46,6 +46,29 @@ public sealed class TransactionCompactionTests : IAsyncLifetime
         (await _rig.LogAsync(_topic)).ShouldBe("0:a=1 1:b=1 3:Commit 7:e=1 9:Abort 10:c=2 11:Commit");
     }
 
+    [Fact]
+    public async Task Spilled_keys_follow_the_same_rules()
+    {
+        _rig.NextOptions = ByHand with { Compaction = AtOnce with { KeyMapBytesMax = 4 << 10 } };
+        await _rig.RestartAsync();
+        await SendAsync(Records("old"));
+        await EndAsync(commits: true);
+        await SendAsync(Records("new"));
+        await EndAsync(commits: true);
+        await SendAsync(Records("aborted"));
+        await EndAsync(commits: false);
+        await SendAsync("0=open");
+        await _rig.WriteAsync(_topic, "1=later");
+
+        await _rig.CompactAsync();
+
+        string kept = string.Join(' ', Enumerable.Range(0, 100).Select(i => $"{101 + i}:{i}=new"));
+        (await _rig.LogAsync(_topic)).ShouldBe($"100:Commit {kept} 201:Commit 302:Abort 303:0=open 304:1=later");
+        _rig.Scratch.Creations.ShouldBe(1);
+
+        static string Records(string value) => string.Join(' ', Enumerable.Range(0, 100).Select(i => $"{i}={value}"));
+    }
+
     [Theory]
     [InlineData(true, "2:a=open 4:b=2 5:Commit")]
     [InlineData(false, "1:a=2 4:b=2 5:Abort")]

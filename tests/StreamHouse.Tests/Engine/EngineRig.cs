@@ -17,6 +17,7 @@ using StreamHouse.Records;
 using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.NodeLogs;
+using StreamHouse.Tests.Compaction;
 using StreamHouse.Tests.Metrics;
 using StreamHouse.Tests.NodeLogs;
 using StreamHouse.Tests.Objects;
@@ -73,6 +74,8 @@ internal sealed class EngineRig : IAsyncDisposable
     public FaultyObjectStore Objects { get; private set; } = null!;
 
     public FaultyMetadata Metadata { get; private set; } = null!;
+
+    public MemoryScratch Scratch { get; } = new();
 
     /// <summary>The metadata store without injected faults.</summary>
     public IMetadataStore Store => _sql!;
@@ -236,7 +239,7 @@ internal sealed class EngineRig : IAsyncDisposable
         Broker = await LocalBroker.StartAsync(
             new BrokerPorts((IMetadataStore)(object)Metadata, Objects, Log, _clock, new SystemRandomSource(), _metrics, _loggers)
             {
-                Exports = NextExports, Tracer = NextTracer, Links = NextLinks, Payloads = NextPayloads,
+                Exports = NextExports, Tracer = NextTracer, Links = NextLinks, Payloads = NextPayloads, Scratch = Scratch,
             },
             NextOptions, CancellationToken.None);
     }

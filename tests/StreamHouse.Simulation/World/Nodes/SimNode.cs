@@ -177,6 +177,7 @@ internal sealed class SimNode : IDisposable
                 process.Clock, process.Random, metrics, new SimLoggers(process))
             {
                 PeerCalls = _shared is null ? null : new SimPeerCalls(_world, process),
+                Scratch = new SimScratch(Disk, process),
                 Payloads = _world.Payloads?.Invoke(process),
             };
             BrokerOptions options = Options;
