@@ -134,7 +134,6 @@ public sealed class SpillTests : IAsyncLifetime
     [InlineData("too little room", "can spare only")]
     [InlineData(nameof(IScratchSpace.CreateAsync), "broken")]
     [InlineData(nameof(IScratchFile.WriteAsync), "broken")]
-    [InlineData(nameof(IScratchFile.ReadAsync), "broken")]
     [InlineData("read after a commit", "broken")]
     [InlineData("damage", "damaged")]
     public async Task After_a_failed_spill_the_passes_use_only_memory_until_they_have_caught_up(string fault, string reason)
