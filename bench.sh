@@ -21,7 +21,7 @@
 #   api        the way through an API server
 #   requests   an API server and an agent beside one server, and the cost of a request in a fleet
 #   merging    producers and consumers with and without merging
-#   compaction the bytes that a processor compacts in a second
+#   compaction the bytes that a processor compacts in a second, and the cost of 1 and 10 million keys
 #   balance    the detection of hot partitions, its cost, and a skewed load; bench/balance.sh says how long its rows take
 #   cold       a producer beside a consumer of old records, with and without a cold server
 #   scaling    1, 2 and 4 servers
