@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# Typed handlers beside Confluent.Kafka, and imports of two sizes. Sourced by bench.sh.
+# Typed handlers beside Confluent.Kafka and on a queue, and imports of two sizes. Sourced by bench.sh.
 
 everyday_orders=4000000
 everyday_client=bench/StreamHouse.ConfluentBenchmark
@@ -43,6 +43,7 @@ round_everyday() {
     esac
   done
   everyday_handlers confluent-default "$kafka_address" $((everyday_orders / 4))
+  everyday_handlers queue "$STREAMHOUSE_ADDR" $((everyday_orders / 8))
   everyday_handlers serializer - $everyday_orders
   note handlers_ratio "$(ratio handlers_streamhouse handlers_confluent)"
   note handlers_default_ratio "$(ratio handlers_streamhouse handlers_confluent-default)"
@@ -60,6 +61,7 @@ table_everyday() {
 | handlers over that | $(summary handlers_ratio %.2f) | 3 |
 | Confluent.Kafka with its default fetching, records/s | $(summary handlers_confluent-default) | |
 | handlers over that | $(summary handlers_default_ratio %.2f) | 3 |
+| the same handlers with AddQueue, records/s | $(summary handlers_queue) | |
 | the serializer alone on one thread, records/s | $(summary handlers_serializer) | |
 | import of 200,000 records | $(summary import_small %.2f) s, $(summary import_mib_small) MiB | |
 | import of 2,000,000 records | $(summary import_large %.2f) s, $(summary import_mib_large) MiB | the same memory |

@@ -12,7 +12,8 @@ if (args is ["handlers", string kind, string server, string orders])
 // Writes records of 100 bytes to one partition, and reads them. Prints both rates. An address with "http://" chooses StreamHouse's client.
 if (args is not [string address, string topic, string number] || !int.TryParse(number, CultureInfo.InvariantCulture, out int count))
 {
-    await Console.Error.WriteLineAsync("usage: ADDRESS TOPIC COUNT | handlers streamhouse|confluent|confluent-default|serializer ADDRESS COUNT");
+    await Console.Error.WriteLineAsync(
+        "usage: ADDRESS TOPIC COUNT | handlers streamhouse|queue|confluent|confluent-default|serializer ADDRESS COUNT");
     return 2;
 }
 await using IMeasuredClient client =

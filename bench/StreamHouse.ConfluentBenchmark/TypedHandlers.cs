@@ -9,7 +9,8 @@ using StreamHouse.Client;
 namespace StreamHouse.ConfluentBenchmark;
 
 /// <summary>
-/// Runs the same handler with the same serializer, and a scope for each record: by <c>AddConsumer</c>, or in a loop over Confluent.Kafka.
+/// Runs the same handler with the same serializer, and a scope for each record: by <c>AddConsumer</c>, by <c>AddQueue</c>, or in a loop
+/// over Confluent.Kafka.
 /// </summary>
 internal static class TypedHandlers
 {
@@ -21,10 +22,12 @@ internal static class TypedHandlers
         string group = $"bench-{Guid.NewGuid():N}";
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddSingleton(tally).AddTransient<OrderHandler>();
-        if (kind == "streamhouse")
+        if (kind is "streamhouse" or "queue")
         {
-            builder.Services.AddStreamHouse(options => (options.Addresses, options.Serializer) = ([address], Serializer))
-                .AddConsumer<Order, OrderHandler>("orders", group);
+            builder.Services.AddStreamHouse(options => (options.Addresses, options.Serializer) = ([address], Serializer));
+            _ = kind == "queue"
+                ? builder.Services.AddQueue<Order, OrderHandler>("orders", group)
+                : builder.Services.AddConsumer<Order, OrderHandler>("orders", group);
         }
         using IHost host = builder.Build();
         await host.StartAsync();

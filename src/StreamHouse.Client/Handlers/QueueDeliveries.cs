@@ -8,7 +8,7 @@ using static StreamHouse.Client.Handlers.HandlerCalls;
 namespace StreamHouse.Client.Handlers;
 
 /// <summary>Passes received records through the pipeline, keeps their locks meanwhile, and settles them. Thread-safe.</summary>
-internal sealed class QueueDeliveries(Pipeline pipeline, QueueSlots slots, TimeProvider clock)
+internal sealed class QueueDeliveries(Pipeline pipeline, QueueSlots slots, AheadWindow window, TimeProvider clock)
 {
     // The handler's token ends at this share of the lock, so that the handler can stop before another worker begins.
     private const double SafeShare = 0.9;
@@ -18,17 +18,67 @@ internal sealed class QueueDeliveries(Pipeline pipeline, QueueSlots slots, TimeP
 
     // The failures of the records that will come again. The server does not count those of an outage.
     private volatile ConcurrentDictionary<(Guid, int, long), int> _failing = new();
+    private ITimer? _waitEnd;
+    private long _waitEndsAt;
 
     /// <summary>Whether a record has failed here, and has not come to an end here.</summary>
     public bool HasRetries => !_failing.IsEmpty;
 
-    /// <summary>Ends the pauses of slots.</summary>
+    /// <summary>Ends the pauses of slots, and the waits for them.</summary>
     public CancellationToken Stopping { get; set; }
 
-    /// <summary>Runs records of one response in a free slot. Their locks began no earlier than the timestamp <paramref name="lockedAt"/>.</summary>
-    public async Task RunAsync(ReceivedRecord[] records, ReceiveResponse terms, long lockedAt, CancellationToken cancelled)
+    /// <summary>Cancels the handlers, and ends the retries of settlements.</summary>
+    public CancellationToken Cancelled { get; set; }
+
+    /// <summary>Runs the work of one response. Work beyond the free slots waits briefly for one, or else returns to the queue.</summary>
+    public void Run(List<SlotWork> work)
     {
-        slots.Begin();
+        // Waiting records are not renewed.
+        TimeSpan wait = Until(work[0].Records[0].LockDuration / 3, work[0].LockedAt);
+        wait = wait < AheadWindow.WaitMax ? wait : AheadWindow.WaitMax;
+        Volatile.Write(ref _waitEndsAt, clock.GetTimestamp() + (long)(wait.TotalSeconds * clock.TimestampFrequency));
+        _waitEnd?.Dispose();
+        int begun = slots.Add(work);
+        if (begun < work.Count && Stopping.IsCancellationRequested)
+        {
+            GiveBackWaiting();
+        }
+        else if (begun < work.Count)
+        {
+            _waitEnd = clock.CreateTimer(static self => ((QueueDeliveries)self!).GiveBackWaiting(), this, wait, Timeout.InfiniteTimeSpan);
+        }
+        for (int i = 0; i < begun; i++)
+        {
+            _ = RunAsync(work[i], Cancelled);
+        }
+    }
+
+    /// <summary>Returns the work of one response to the queue, and begins none of it.</summary>
+    public void Refuse(List<SlotWork> work)
+    {
+        slots.Expect(work.Count);
+        _ = GiveBackAsync([.. work]);
+    }
+
+    /// <summary>Returns the work that waits for a slot to the queue. The loop then sends the settlements that it has held back.</summary>
+    public void GiveBackWaiting() => _ = GiveBackAsync(slots.TakeWaiting());
+
+    private async Task GiveBackAsync(SlotWork[] work)
+    {
+        if (work.Length > 0)
+        {
+            window.Close();
+        }
+        ReceivedRecord[] records = [.. work.SelectMany(static part => part.Records)];
+        ReceiptSettlement[] outcomes = Array.ConvertAll(records, static received => GiveBack(received, 0));
+        await ConfirmAsync(records, outcomes, await slots.SettleAsync(outcomes, freesSlot: false).OffContext()).OffContext();
+        slots.End(work.Length);
+    }
+
+    private async Task RunAsync(SlotWork work, CancellationToken cancelled)
+    {
+        (ReceivedRecord[] records, ReceiveResponse terms, long lockedAt) = work;
+        long beganAt = clock.GetTimestamp();
         using var held = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
         // With CancelAfter, a callback of the handler that throws would end the process.
         ITimer expiry = clock.CreateTimer(
@@ -40,11 +90,20 @@ internal sealed class QueueDeliveries(Pipeline pipeline, QueueSlots slots, TimeP
         TimeSpan pause = await handling.OffContext();
         await expiry.DisposeAsync().OffContext();
 
-        StreamHouseException?[] errors = await slots.SettleAsync(outcomes, freesSlot: pause == TimeSpan.Zero).OffContext();
-        for (int i = 0; i < errors.Length; i++)
+        long now = clock.GetTimestamp();
+        window.Handled(clock.GetElapsedTime(beganAt, now));
+
+        // A paused worker holds no records. The timer of the wait can be late, such as after a stall of the process.
+        if ((pause > TimeSpan.Zero || now > Volatile.Read(ref _waitEndsAt)) && slots.HasWaiting)
         {
-            await (errors[i] is { } error ? SettleAgainAsync(records[i].Record, outcomes[i], error, cancelled) : Task.CompletedTask).OffContext();
+            GiveBackWaiting();
         }
+        Task<StreamHouseException?[]> settled = slots.SettleAsync(outcomes, freesSlot: pause == TimeSpan.Zero);
+        if (slots.TryBegin(out SlotWork next))
+        {
+            _ = RunAsync(next, cancelled);
+        }
+        await ConfirmAsync(records, outcomes, await settled.OffContext()).OffContext();
         if (pause > TimeSpan.Zero)
         {
             await Task.Delay(pause, pipeline.Client.Time, Stopping).EndOffContext();
@@ -60,6 +119,19 @@ internal sealed class QueueDeliveries(Pipeline pipeline, QueueSlots slots, TimeP
         new() { Receipt = received.Receipt, Action = ReceiptAction.Release, Uncounted = true, TimeMs = pauseMs };
 
     private TimeSpan Until(TimeSpan age, long since) => TimeSpan.FromTicks(Math.Max(0, (age - clock.GetElapsedTime(since)).Ticks));
+
+    private Task ConfirmAsync(ReceivedRecord[] records, ReceiptSettlement[] outcomes, StreamHouseException?[] errors)
+    {
+        List<Task>? retries = null;
+        for (int i = 0; i < errors.Length; i++)
+        {
+            if (errors[i] is { } error)
+            {
+                (retries ??= []).Add(SettleAgainAsync(records[i].Record, outcomes[i], error, Cancelled));
+            }
+        }
+        return retries is null ? Task.CompletedTask : Task.WhenAll(retries);
+    }
 
     // A restarted server keeps the lock, so even a late settlement can succeed.
     private async Task SettleAgainAsync(ConsumedRecord record, ReceiptSettlement outcome, StreamHouseException? error, CancellationToken cancelled)

@@ -12,8 +12,9 @@ using StreamHouse.Rpc.V1;
 namespace StreamHouse.Client.Handlers;
 
 /// <summary>
-/// Feeds a queue's handlers while the host runs. One call at a time carries all pending settlements, and takes records for all free slots. A long
-/// poll carries no settlements, because their results would wait with it. During a long poll, they travel alone.
+/// Feeds a queue's handlers while the host runs. One call at a time carries all pending settlements, and takes records for all free slots. While
+/// the handlers are fast, it also takes ahead. A long poll carries no settlements, because their results would wait with it. During a long poll,
+/// they travel alone.
 /// </summary>
 internal sealed class QueueWorker : BackgroundService, IHealthCheck
 {
@@ -35,6 +36,7 @@ internal sealed class QueueWorker : BackgroundService, IHealthCheck
     private readonly ILogger _log;
     private readonly int _slotRecords;
     private readonly QueueSlots _slots;
+    private readonly AheadWindow _window;
     private readonly QueueDeliveries _deliveries;
     private readonly Backoff _backoff;
     private readonly CancellationToken _hostStopping;
@@ -45,9 +47,11 @@ internal sealed class QueueWorker : BackgroundService, IHealthCheck
     {
         (_client, _plan, _topic, _group, _clock) = (client, plan, plan.Handlers.Topic, plan.Handlers.Group, client.Clock);
         Pipeline = new Pipeline(services, client, plan.Handlers);
-        (_log, _slots) = (Pipeline.Logger, new QueueSlots(plan.Handlers.Shared.Parallelism));
-        _slotRecords = Math.Min(plan.Handlers.BatchSize, RecordsMax / plan.Handlers.Shared.Parallelism);
-        _deliveries = new QueueDeliveries(Pipeline, _slots, _clock);
+        int slots = plan.Handlers.Shared.Parallelism;
+        (_log, _slotRecords) = (Pipeline.Logger, Math.Min(plan.Handlers.BatchSize, RecordsMax / slots));
+        _slots = new QueueSlots(slots, unsettledMax: (4 * slots) + (HasBatches ? 0 : 2 * AheadWindow.SizeMax));
+        _window = new AheadWindow(slots);
+        _deliveries = new QueueDeliveries(Pipeline, _slots, _window, _clock);
         _hostStopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
         _backoff = new Backoff(client.ConsumerDefaults.Retry, Random.Shared);
     }
@@ -56,6 +60,8 @@ internal sealed class QueueWorker : BackgroundService, IHealthCheck
 
     /// <inheritdoc cref="QueueDeliveries.HasRetries"/>
     public bool HasRetries => _deliveries.HasRetries;
+
+    private bool HasBatches => _slotRecords > 1;
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
         Task.FromResult((_failure ?? Pipeline.Trouble) is { } cause ? HealthCheckResult.Degraded(cause) : HealthCheckResult.Healthy());
@@ -72,6 +78,8 @@ internal sealed class QueueWorker : BackgroundService, IHealthCheck
             await Task.Delay(_backoff.Next(), _clock, stoppingToken).EndOffContext();
         }
         using CancellationTokenSource cancelled = new(), abandoned = new();
+        _deliveries.Cancelled = cancelled.Token;
+        using CancellationTokenRegistration givingBack = stoppingToken.Register(_deliveries.GiveBackWaiting);
         Task loop = LoopAsync(stoppingToken, cancelled.Token, abandoned.Token);
         await loop.WaitAsync(stoppingToken).EndOffContext();
         await loop.WaitAsync(_plan.Handlers.Shared.StopTimeout, _clock, CancellationToken.None).EndOffContext();
@@ -115,7 +123,7 @@ internal sealed class QueueWorker : BackgroundService, IHealthCheck
             {
                 // A receive can wait for the fetch quota or for memory. A renewal must not.
                 takes &= _failure is null && !pending.Exists(static p => p.Message.Action == ReceiptAction.Renew);
-                Task call = takes ? ReceiveAsync(pending, free, TimeSpan.Zero, cancelled, abandoned) : SettleAsync(pending, abandoned);
+                Task call = takes ? ReceiveAsync(pending, free, TimeSpan.Zero, abandoned) : SettleAsync(pending, abandoned);
                 call = TryAsync(call, pending);
                 if (takes)
                 {
@@ -149,7 +157,7 @@ internal sealed class QueueWorker : BackgroundService, IHealthCheck
         (TimeSpan wait, CancellationToken ct) =
             _failure is not null ? (TimeSpan.Zero, stopping) : _hasBacklog ? (TimeSpan.Zero, cancelled) : (PollTime, stopping);
         _isInLongPoll = wait > TimeSpan.Zero;
-        if (await TryAsync(ReceiveAsync([], free, wait, cancelled, ct), []).OffContext())
+        if (await TryAsync(ReceiveAsync([], free, wait, ct), []).OffContext())
         {
             _isInLongPoll = false;
         }
@@ -159,9 +167,12 @@ internal sealed class QueueWorker : BackgroundService, IHealthCheck
         }
     }
 
-    private async Task ReceiveAsync(List<PendingSettlement> pending, int free, TimeSpan wait, CancellationToken cancelled, CancellationToken ct)
+    private async Task ReceiveAsync(List<PendingSettlement> pending, int free, TimeSpan wait, CancellationToken ct)
     {
-        int max = free * _slotRecords;
+        // A stop can cancel a call without settlements, whose records would then lose a delivery. So such a call does not take ahead.
+        bool mayTakeAhead = pending.Count > 0 && !HasBatches;
+        int ahead = mayTakeAhead ? _window.Size : 0;
+        int max = (free * _slotRecords) + ahead;
         ReceiveRequest request = new() { Topic = _topic, Group = _group, MaxRecords = max, Settlements = { pending.ConvertAll(p => p.Message) } };
         long askedAt = _clock.GetTimestamp();
         ReceiveResponse response = await _client.Queues.ExchangeAsync(request, wait, _plan.LockDuration, ct).OffContext();
@@ -170,15 +181,39 @@ internal sealed class QueueWorker : BackgroundService, IHealthCheck
         (_failure, _hasBacklog) = (null, response.Records.Count == max);
         _backoff.Reset();
         Complete(pending, response.Results);
+
+        int repeated = response.Records.Count(static entry => entry.Deliveries > 1);
+        int unused = _slots.Unused;
+        if (mayTakeAhead)
+        {
+            _window.Follow(response, free, ahead, mayGrow: 2 * repeated <= unused);
+        }
+        if (response.Records.Count == 0)
+        {
+            return;
+        }
+
+        // A crash uses up a delivery of each waiting record. So only first deliveries may wait.
+        List<SlotWork> work = Divide(response, free, lockedAt, repeated > 0);
+        if (ahead > 0 && repeated > unused && response.GivesBack)
+        {
+            _deliveries.Refuse(work);
+        }
+        else
+        {
+            _deliveries.Run(work);
+        }
+    }
+
+    private List<SlotWork> Divide(ReceiveResponse response, int free, long lockedAt, bool hasRepeated)
+    {
         Guid topicId = response.TopicId.IsEmpty ? Guid.Empty : new(response.TopicId.Span, bigEndian: true);
         IEnumerable<ReceivedRecord> records = response.Records.Select(entry => QueueConversions.Of(_topic, entry) with { TopicId = topicId });
+        records = HasBatches ? records.OrderBy(BatchOf) : hasRepeated ? records.OrderBy(static received => received.Deliveries == 1) : records;
 
         // In one slot, the records that cannot share a batch would wait for each other.
-        int size = _plan.Handlers.HasSingles ? Math.Max(1, (response.Records.Count + free - 1) / free) : _slotRecords;
-        foreach (ReceivedRecord[] part in (_slotRecords > 1 ? records.OrderBy(BatchOf) : records).Chunk(size))
-        {
-            _ = _deliveries.RunAsync(part, response, lockedAt, cancelled);
-        }
+        int size = _plan.Handlers.HasSingles ? Math.Min(_slotRecords, (response.Records.Count + free - 1) / free) : _slotRecords;
+        return [.. records.Chunk(size).Select(part => new SlotWork(part, response, lockedAt))];
     }
 
     // A queue's records have no order among each other, so those that can share a batch move together.
@@ -201,6 +236,8 @@ internal sealed class QueueWorker : BackgroundService, IHealthCheck
         }
         catch (StreamHouseException e)
         {
+            // The next response may get lost too, and its records would lose a delivery.
+            _window.Close();
             string cause = ForeignText.Printable(e.Message);
             if (Interlocked.Exchange(ref _failure, cause) != cause)
             {

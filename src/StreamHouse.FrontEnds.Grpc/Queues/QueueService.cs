@@ -63,6 +63,7 @@ internal sealed class QueueService(IBroker broker, ConsumeOptions options, Respo
             var rules = QueueRules.Of(broker.Cluster.Settings.Groups, request.Group);
             (response.DeliveriesMax, response.BackoffMs) = (rules.DeliveryLimit, rules.BackoffMs);
             response.CopiesToLetters = rules.CopiesRecords && rules.DeadLetters == QueueDefaults.DeadLettersOf(request.Group);
+            response.GivesBack = !broker.Cluster.HasOlderServers;
         }
         return response;
 

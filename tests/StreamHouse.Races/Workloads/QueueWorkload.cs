@@ -1,14 +1,20 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using StreamHouse.Client;
 
 namespace StreamHouse.Races.Workloads;
 
-/// <summary>Workers take, release, reject and accept the records of a queue with key order, while another queue is reset under its worker.</summary>
+/// <summary>
+/// Workers take, release, reject and accept the records of a queue with key order, while another queue is reset under its worker. The worker of a
+/// third takes ahead.
+/// </summary>
 internal sealed class QueueWorkload(HostedServer server)
 {
     private const string Topic = "jobs";
     private const int Keys = 4;
     private const int Burst = 5;
+    private const int Backlog = 60;
 
     private readonly QueueClient _queues = server.Client.Queues;
     private readonly ConcurrentDictionary<long, TaskCompletionSource> _finished = [];
@@ -33,11 +39,30 @@ internal sealed class QueueWorkload(HostedServer server)
         {
             load.Add("send", () => SendAsync(producer, key));
         }
+        await server.Client.Admin.CreateTopicAsync(new NewTopic("fast") { Partitions = 1 });
+        CountingHandler handler = new();
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton(server.Client).AddSingleton(handler).AddQueue<int, CountingHandler>("fast", "ahead", o => o.Parallelism = 3);
+        using IHost host = builder.Build();
+        await host.StartAsync();
+        load.Add("backlog", () => SendBacklogAsync(producer, handler));
         load.Add("abandon", AbandonAsync);
         load.Add("reset", () => _queues.ResetAsync(Topic, "reset", ResetPosition.Earliest));
         using CancellationTokenSource stop = new();
         await await Task.WhenAny([load.RunAsync(), .. Enumerable.Range(0, Keys + 1).Select(_ => WorkAsync(stop.Token))]);
         await stop.CancelAsync();
+        await host.StopAsync();
+    }
+
+    // A worker that misses a free slot or a waiting record makes this step hang.
+    private static async Task SendBacklogAsync(Producer producer, CountingHandler handler)
+    {
+        Task handled = handler.Expect(Backlog);
+        for (int i = 0; i < Backlog; i++)
+        {
+            await producer.EnqueueAsync("fast", i, i);
+        }
+        await handled;
     }
 
     // A record that is lost, or that waits for ever, makes this step hang.
@@ -86,6 +111,32 @@ internal sealed class QueueWorkload(HostedServer server)
                     _finished[key].SetResult();
                 }
             }
+        }
+    }
+
+    private sealed class CountingHandler : IRecordHandler<int>
+    {
+        private volatile TaskCompletionSource _handled = new();
+        private int _left;
+
+        public Task Expect(int records)
+        {
+            _handled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            Interlocked.Add(ref _left, records);
+            return _handled.Task;
+        }
+
+        public Task HandleAsync(ConsumedRecord<int> record, CancellationToken ct)
+        {
+            if (record.Attempt > 1)
+            {
+                _handled.TrySetException(new InvalidDataException($"The record at {record.Offset} has lost a delivery."));
+            }
+            else if (Interlocked.Decrement(ref _left) == 0)
+            {
+                _handled.TrySetResult();
+            }
+            return Task.CompletedTask;
         }
     }
 }
