@@ -1,7 +1,8 @@
 # shellcheck shell=bash disable=SC2154
-# Typed handlers beside Confluent.Kafka and on a queue, and imports of two sizes. Sourced by bench.sh.
+# Typed handlers beside Confluent.Kafka and on a queue, imports of two sizes, and the lag of a wide group. Sourced by bench.sh.
 
 everyday_orders=4000000
+everyday_topics=5000
 everyday_client=bench/StreamHouse.ConfluentBenchmark
 
 prepare_everyday() {
@@ -14,6 +15,23 @@ prepare_everyday() {
   "$programs/streamctl" consume orders --output json --limit 2000000 >"$work/large.jsonl"
   awk 'NR % 10 == 0' "$work/large.jsonl" >"$work/small.jsonl"
 }
+
+# It has a server of its own, so that its topics do not slow the other rows.
+everyday_lag() (
+  local began
+  trap stop_server EXIT
+  start_server "$work/wide"
+  if [ ! -e "$work/wide.yaml" ]; then
+    { echo topics:; seq -f '  - {name: t%.0f, partitions: 1}' $everyday_topics; } >"$work/wide.yaml"
+    "$programs/streamctl" apply -f "$work/wide.yaml" --timeout 5m >/dev/null
+    # shellcheck disable=SC2046
+    "$programs/streamctl" group reset-offsets wide $(seq -f '--topic t%.0f' $everyday_topics) --to-earliest --execute >/dev/null
+  fi
+  "$programs/streamctl" group lag wide >/dev/null
+  began=$(milliseconds)
+  "$programs/streamctl" group lag wide >/dev/null
+  echo $(($(milliseconds) - began))
+)
 
 everyday_handlers() { # kind, address, orders
   note "handlers_$1" "$(timeout 300 $everyday_client/bin/Release/net11.0/StreamHouse.ConfluentBenchmark handlers "$@")"
@@ -50,6 +68,7 @@ round_everyday() {
   everyday_import large
   everyday_import small
   note import_ratio "$(ratio import_large import_small)"
+  note lag "$(everyday_lag)"
 }
 
 table_everyday() {
@@ -66,5 +85,6 @@ table_everyday() {
 | import of 200,000 records | $(summary import_small %.2f) s, $(summary import_mib_small) MiB | |
 | import of 2,000,000 records | $(summary import_large %.2f) s, $(summary import_mib_large) MiB | the same memory |
 | the second time over the first | $(summary import_ratio %.1f) | at most 11 |
+| streamctl group lag on 5,000 topics, ms | $(summary lag) | 1000 |
 T
 }

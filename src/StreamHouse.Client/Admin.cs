@@ -15,6 +15,8 @@ public sealed class Admin : IAdmin
 
     internal Admin(RetryingCaller caller) => _caller = caller;
 
+    internal LogEnds LogEnds => new(this, _caller);
+
     /// <inheritdoc/>
     public async Task<TopicInfo> CreateTopicAsync(NewTopic topic, CancellationToken ct = default)
     {

@@ -32,47 +32,19 @@ internal sealed record PartitionLag(TopicPartition Partition, long? Committed, l
         }
         Dictionary<TopicPartition, long> committed = (await admin.FetchGroupOffsetsAsync(group, topic, ct))
             .ToDictionary(offset => new TopicPartition(offset.Topic, offset.Partition), offset => offset.Offset);
-        List<PartitionLag> rows = [];
-        foreach (string name in committed.Keys.Concat(owners.Keys).Select(partition => partition.Topic)
+
+        // A group can subscribe to a topic that does not exist, or have offsets in a deleted one. Neither has records to read.
+        IEnumerable<string> names = committed.Keys.Concat(owners.Keys).Select(partition => partition.Topic)
             .Concat(details.Members.SelectMany(member => member.Subscribed))
             .Where(name => topic is null || name == topic)
             .Distinct()
-            .Order(StringComparer.Ordinal))
-        {
-            if (await FindEndsAsync(admin, name, ct) is not ({ } earliest, { } latest))
-            {
-                continue;
-            }
-            rows.AddRange(latest.Keys.Order().Select(number => new TopicPartition(name, number)).Select(partition => new PartitionLag(
-                partition,
-                committed.TryGetValue(partition, out long offset) ? offset : null,
-                earliest.GetValueOrDefault(partition.Partition),
-                latest[partition.Partition],
-                owners.GetValueOrDefault(partition))));
-        }
+            .Order(StringComparer.Ordinal);
+        List<PartitionLag> rows = (await admin.LogEnds.ListAsync(names, ct)).ConvertAll(log => new PartitionLag(
+            log.Partition, committed.TryGetValue(log.Partition, out long offset) ? offset : null, log.Earliest, log.Latest,
+            owners.GetValueOrDefault(log.Partition)));
         return rows.Count > 0 ? rows : throw new CommandException(
             ExitCode.NotFound,
             $"Group {group} has neither partitions nor committed offsets{(topic is null ? "" : $" in {topic}")}.",
             $"See 'streamctl group describe {group}'.");
-    }
-
-    /// <summary>Returns the first and the next offset of each partition of a topic.</summary>
-    private static async Task<(Dictionary<int, long> Earliest, Dictionary<int, long> Latest)> EndsAsync(
-        Admin admin, string topic, CancellationToken ct) => (
-        (await admin.ListOffsetsAsync(topic, OffsetSpec.Earliest, ct: ct)).ToDictionary(offset => offset.Partition, offset => offset.Offset),
-        (await admin.ListOffsetsAsync(topic, OffsetSpec.Latest, ct: ct)).ToDictionary(offset => offset.Partition, offset => offset.Offset));
-
-    // A group can subscribe to a topic that does not exist, or have offsets in a deleted one. Neither has records to read.
-    private static async Task<(Dictionary<int, long> Earliest, Dictionary<int, long> Latest)?> FindEndsAsync(
-        Admin admin, string topic, CancellationToken ct)
-    {
-        try
-        {
-            return await EndsAsync(admin, topic, ct);
-        }
-        catch (StreamHouseException e) when (e.Code == StreamHouseErrorCode.UnknownTopic)
-        {
-            return null;
-        }
     }
 }

@@ -1,4 +1,5 @@
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Grpc.Admin;
 using StreamHouse.FrontEnds.Grpc.Groups;
@@ -19,6 +20,13 @@ internal static class InspectionMessages
         }
         return message;
     }
+
+    public static ListLogEndsResponse.Types.Entry Of((string Topic, PartitionStatus[] Logs) ends) => new()
+    {
+        Topic = ends.Topic,
+        LogStartOffsets = { ends.Logs.Select(static log => log.LogStartOffset) },
+        HighWatermarks = { ends.Logs.Select(static log => log.HighWatermark) },
+    };
 
     public static TopicCleanup CleanupOf(TopicConfig config)
     {

@@ -54,6 +54,11 @@ internal sealed class InspectionService(IBroker broker, TimeProvider clock, Flee
         };
     }
 
+    public override async Task<ListLogEndsResponse> ListLogEnds(ListLogEndsRequest request, ServerCallContext context) => new()
+    {
+        Topics = { (await _topics.ReadEndsAsync(context.Caller(), request.Topics, context.CancellationToken)).Select(InspectionMessages.Of) },
+    };
+
     public override async Task<ListTopicSettingsResponse> ListTopicSettings(ListTopicSettingsRequest request, ServerCallContext context) =>
         new() { Settings = { TopicBrowser.ListSettings(await broker.RequireAsync(request.Topic)).Select(InspectionMessages.Of) } };
 

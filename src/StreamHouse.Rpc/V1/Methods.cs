@@ -26,6 +26,7 @@ public static partial class InspectionService
 {
     internal static Method<SearchTopicsRequest, SearchTopicsResponse> SearchTopics => __Method_SearchTopics;
     internal static Method<ListPartitionsRequest, ListPartitionsResponse> ListPartitions => __Method_ListPartitions;
+    internal static Method<ListLogEndsRequest, ListLogEndsResponse> ListLogEnds => __Method_ListLogEnds;
     internal static Method<ListTopicSettingsRequest, ListTopicSettingsResponse> ListTopicSettings => __Method_ListTopicSettings;
     internal static Method<ListServerSettingsRequest, ListServerSettingsResponse> ListServerSettings => __Method_ListServerSettings;
     internal static Method<MapObjectsRequest, MapObjectsResponse> MapObjects => __Method_MapObjects;
