@@ -1,22 +1,31 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Fluid;
 using Fluid.Values;
 using StreamHouse.PlainText;
 
 namespace StreamHouse.Cli.Shell;
 
-/// <summary>The Liquid template of <c>--output template=TEXT</c>. Its variables are the fields of the command's JSON.</summary>
-internal sealed class OutputTemplate
+/// <summary>The Liquid template of <c>--output template=TEXT</c>. Its variables are the fields of the command's JSON. Not thread-safe.</summary>
+internal sealed partial class OutputTemplate
 {
     public const string Prefix = "template=";
 
+    // The variable of an item that has no fields.
+    private const string LoneValue = "value";
+    private const int NameCharsMax = 64;
+
     private readonly TemplateOptions _options = new TemplateOptionsBuilder().WithStrictFilters(true).Build();
     private readonly IFluidTemplate _template;
+    private readonly TemplateOptions.UndefinedDelegate _undefined;
+    private readonly HashSet<string>.AlternateLookup<ReadOnlySpan<char>> _words;
+    private readonly bool _computesNames;
+    private ReadOnlyMemory<byte> _item;
 
     /// <exception cref="CommandException">The text is not a template.</exception>
-    private OutputTemplate(string text)
+    public OutputTemplate(string text)
     {
         // A shell passes \t and \n as two characters.
         string unescaped = text.Replace(@"\t", "\t", StringComparison.Ordinal).Replace(@"\n", "\n", StringComparison.Ordinal);
@@ -24,6 +33,12 @@ internal sealed class OutputTemplate
         {
             throw new CommandException(ExitCode.Usage, $"The template is invalid: {error}", $"Write it like '{Prefix}{{{{ name }}}}'.");
         }
+        _undefined = (name, _) => ResolveUndefined(name);
+
+        // Fluid ignores the case of a variable's name.
+        _words = Word().Matches(unescaped).Select(word => word.Value).ToHashSet(StringComparer.OrdinalIgnoreCase)
+            .GetAlternateLookup<ReadOnlySpan<char>>();
+        _computesNames = _words.Contains("self") || unescaped.Contains('[', StringComparison.Ordinal);
     }
 
     /// <summary>Returns the template of a command line, or null.</summary>
@@ -34,50 +49,50 @@ internal sealed class OutputTemplate
 
     /// <summary>Writes a line for a document, or for each item if it is a list. Empty lines are left out, so that a condition can filter.</summary>
     /// <exception cref="CommandException">The template names a field or a filter that does not exist.</exception>
-    public void Write(JsonElement document, TextWriter output, bool isTerminal)
+    public void Write(ReadOnlyMemory<byte> document, TextWriter output, bool isTerminal)
     {
-        foreach (JsonElement item in document.ValueKind == JsonValueKind.Array ? document.EnumerateArray() : Enumerable.Repeat(document, 1))
+        Utf8JsonReader reader = new(document.Span);
+        if (reader.Read() && reader.TokenType != JsonTokenType.StartArray)
         {
-            if (Render(item) is { Length: > 0 } line)
-            {
-                output.Write(isTerminal ? ForeignText.Printable(line, kept: "\n\t") : line);
-                output.Write(line.EndsWith('\n') ? "" : "\n");
-            }
+            WriteItem(document, output, isTerminal);
+            return;
+        }
+        while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
+        {
+            int start = (int)reader.TokenStartIndex;
+            reader.Skip();
+            WriteItem(document[start..(int)reader.BytesConsumed], output, isTerminal);
         }
     }
 
-    private static object? ValueOf(JsonElement json) => json.ValueKind switch
+    private void WriteItem(ReadOnlyMemory<byte> item, TextWriter output, bool isTerminal)
     {
-        JsonValueKind.Object => FieldsOf(json),
-        JsonValueKind.Array => json.EnumerateArray().Select(ValueOf).ToArray(),
-        JsonValueKind.Number => json.TryGetDecimal(out decimal number) ? number : json.GetRawText(),
-        JsonValueKind.String => json.GetString(),
-        JsonValueKind.True or JsonValueKind.False => json.GetBoolean(),
-        _ => null,
-    };
-
-    private static Dictionary<string, object?> FieldsOf(JsonElement json) =>
-        json.EnumerateObject().DistinctBy(field => field.Name).ToDictionary(field => field.Name, field => ValueOf(field.Value));
-
-    private static bool HasField(JsonElement json, string name) => json.ValueKind switch
-    {
-        JsonValueKind.Object => json.EnumerateObject().Any(field => field.NameEquals(name) || HasField(field.Value, name)),
-        JsonValueKind.Array => json.EnumerateArray().Any(item => HasField(item, name)),
-        _ => false,
-    };
-
-    private string Render(JsonElement item)
-    {
-        Dictionary<string, object?> fields = item.ValueKind == JsonValueKind.Object ? FieldsOf(item) : new() { ["value"] = ValueOf(item) };
-        TemplateContext context = new(_options)
+        _item = item;
+        if (Render() is { Length: > 0 } line)
         {
-            // Fluid's strict mode would also refuse a field that is null.
-            Undefined = (name, _) => HasField(item, name.Split('.')[^1])
-                ? ValueTask.FromResult<FluidValue>(NilValue.Instance) : throw new InvalidOperationException($"There is no field '{name}'."),
-        };
-        foreach ((string name, object? value) in fields)
+            output.Write(isTerminal ? ForeignText.Printable(line, kept: "\n\t") : line);
+            output.Write(line.EndsWith('\n') ? "" : "\n");
+        }
+    }
+
+    private string Render()
+    {
+        TemplateContext context = new(_options) { Undefined = _undefined };
+        Utf8JsonReader reader = new(_item.Span);
+        if (reader.Read() && reader.TokenType != JsonTokenType.StartObject)
         {
-            context.SetValue(name, FluidValue.Create(value, _options));
+            SetValue(context, LoneValue, ref reader);
+        }
+        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
+        {
+            if (FindUsed(reader) is { } name && reader.Read())
+            {
+                SetValue(context, name, ref reader);
+            }
+            else
+            {
+                reader.Skip();
+            }
         }
         try
         {
@@ -85,7 +100,35 @@ internal sealed class OutputTemplate
         }
         catch (Exception e) when (e is FluidException or InvalidOperationException or ArgumentException or ArithmeticException)
         {
-            throw new CommandException(ExitCode.Usage, $"The template failed: {e.Message}", $"The fields are {string.Join(", ", fields.Keys)}.");
+            throw new CommandException(ExitCode.Usage, $"The template failed: {e.Message}", $"The fields are {ListFields()}.");
         }
     }
+
+    private void SetValue(TemplateContext context, string name, ref Utf8JsonReader reader) =>
+        context.SetValue(name, FluidValue.Create(TemplateValues.Read(ref reader), _options));
+
+    // Returns the name of the reader's field, or null if the template cannot use it. Converting the others would take most of the time.
+    private string? FindUsed(in Utf8JsonReader reader)
+    {
+        Span<char> room = stackalloc char[NameCharsMax];
+        if (_computesNames || reader.ValueSpan.Length > room.Length)
+        {
+            return reader.GetString();
+        }
+        return _words.TryGetValue(room[..reader.CopyString(room)], out string? name) ? name : null;
+    }
+
+    // Fluid's strict mode would also refuse a field that is null.
+    private ValueTask<FluidValue> ResolveUndefined(string name) => TemplateValues.HasField(_item.Span, name.AsSpan(name.LastIndexOf('.') + 1))
+        ? new(NilValue.Instance) : throw new InvalidOperationException($"There is no field '{name}'.");
+
+    private string ListFields()
+    {
+        Utf8JsonReader reader = new(_item.Span);
+        reader.Read();
+        return TemplateValues.Read(ref reader) is Dictionary<string, object?> fields ? string.Join(", ", fields.Keys) : LoneValue;
+    }
+
+    [GeneratedRegex(@"\w+(-\w+)*")]
+    private static partial Regex Word();
 }

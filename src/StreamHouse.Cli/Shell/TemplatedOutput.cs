@@ -9,6 +9,8 @@ namespace StreamHouse.Cli.Shell;
 /// </summary>
 internal sealed class TemplatedOutput(Stream inner, OutputTemplate template, bool isTerminal) : Stream
 {
+    private const int WriteChars = 16 * 1024;
+
     private readonly ArrayBufferWriter<byte> _pending = new();
 
     public override bool CanRead => false;
@@ -32,16 +34,16 @@ internal sealed class TemplatedOutput(Stream inner, OutputTemplate template, boo
         {
             return;
         }
-        using StreamWriter lines = new(inner, leaveOpen: true);
-        ReadOnlySpan<byte> rest = _pending.WrittenSpan;
+        using StreamWriter lines = new(inner, bufferSize: WriteChars, leaveOpen: true);
+        ReadOnlyMemory<byte> rest = _pending.WrittenMemory;
         while (true)
         {
-            Utf8JsonReader reader = new(rest, isFinalBlock: false, default);
-            if (!JsonElement.TryParseValue(ref reader, out JsonElement? document))
+            Utf8JsonReader reader = new(rest.Span, isFinalBlock: false, default);
+            if (!reader.Read() || !reader.TrySkip())
             {
                 break;
             }
-            template.Write(document.Value, lines, isTerminal);
+            template.Write(rest[..(int)reader.BytesConsumed], lines, isTerminal);
             rest = rest[(int)reader.BytesConsumed..];
         }
         byte[] incomplete = rest.ToArray();
