@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Spectre.Console;
 using StreamHouse.PlainText;
 
 namespace StreamHouse.Cli.Shell;
@@ -79,41 +78,8 @@ internal static class Output
     /// <param name="rows">The cells.</param>
     public static void Table(Terminal terminal, string[] columns, IEnumerable<string[]> rows)
     {
-        Table table = new() { Border = TableBorder.None, ShowHeaders = true };
-        foreach (string column in columns)
-        {
-            bool isRight = column.StartsWith('>');
-            table.AddColumn(new TableColumn(new Text(isRight ? column[1..] : column))
-            {
-                Alignment = isRight ? Justify.Right : Justify.Left,
-                NoWrap = true,
-                Padding = new Padding(0, 0, 2, 0),
-            });
-        }
-        foreach (string[] row in rows)
-        {
-            table.AddRow(row.Select(cell => new Text(ForeignText.Printable(cell))));
-        }
-        StringWriter text = new();
-        IAnsiConsole console = AnsiConsole.Create(new AnsiConsoleSettings
-        {
-            Ansi = AnsiSupport.No,
-            ColorSystem = ColorSystemSupport.NoColors,
-            Interactive = InteractionSupport.No,
-            Out = new AnsiConsoleOutput(text),
-        });
-        console.Profile.Width = 100_000;
-        console.Write(table);
-
-        StringBuilder lines = new();
-        foreach (ReadOnlySpan<char> line in text.ToString().AsSpan().EnumerateLines())
-        {
-            if (!line.IsWhiteSpace())
-            {
-                lines.Append(line.TrimEnd()).Append('\n');
-            }
-        }
-        Text(terminal, lines.ToString());
+        terminal.Output.Write(Encoding.UTF8.GetBytes(TableLayout.Format(columns, rows)));
+        terminal.Output.Flush();
     }
 
     /// <summary>Writes text with its line ends and tabs. Pass names through <see cref="Line"/>, a table or <see cref="Fields"/>.</summary>
