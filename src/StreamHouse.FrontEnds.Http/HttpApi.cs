@@ -30,6 +30,7 @@ using StreamHouse.Services.Insight;
 using StreamHouse.Services.Inspection;
 using StreamHouse.Services.Listening;
 using StreamHouse.Services.Metrics;
+using StreamHouse.Services.Reading;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Web;
 using StreamHouse.Services.Settings;
@@ -59,6 +60,7 @@ internal static class HttpApi
         services.AddSingleton<ForeignPageGuard>();
         services.AddSingleton<AuditReader>();
         services.AddSingleton<ResponseMemory>();
+        services.AddSingleton<UnfinishedBatches>();
         services.AddSingleton<RecordPlacement>();
         services.AddSingleton<TopicBrowser>();
         services.AddSingleton<ProduceEndpoint>();

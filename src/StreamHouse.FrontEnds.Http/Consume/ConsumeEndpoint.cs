@@ -20,7 +20,8 @@ namespace StreamHouse.FrontEnds.Http.Consume;
 
 /// <summary><c>GET /v1/topics/{topic}/partitions/{partition}/records</c>.</summary>
 internal sealed class ConsumeEndpoint(
-    IBroker broker, HttpApiOptions options, ResponseMemory memory, FrontEndMetrics metrics, TimeProvider clock, IHostApplicationLifetime lifetime)
+    IBroker broker, HttpApiOptions options, ResponseMemory memory, UnfinishedBatches unfinished, FrontEndMetrics metrics, TimeProvider clock,
+    IHostApplicationLifetime lifetime)
 {
     private const int LimitDefault = 100;
     private const int BytesDefault = 1024 * 1024;
@@ -188,7 +189,7 @@ internal sealed class ConsumeEndpoint(
     {
         using RecordBatchReader reader = ServerReaders.OfLogs(broker.Server.Limits.DecompressedBatchBytesMax);
         RawSink sink = new(response, answer);
-        long next = FetchedRecords.ReadInto(fetch, offset, reader, sink, room);
+        long next = FetchedRecords.ReadInto(fetch, offset, reader, sink, room, unfinished);
         response.Headers["Streamhouse-Next-Offset"] = next.ToString(CultureInfo.InvariantCulture);
         response.Headers["Streamhouse-Topic-Id"] = fetch.Partition.Topic.Value.ToString();
         response.Headers["Streamhouse-History"] = history.ToString();
@@ -208,7 +209,7 @@ internal sealed class ConsumeEndpoint(
         json.WriteNumber("partition"u8, fetch.Partition.Partition);
         json.WriteStartArray("records"u8);
         JsonSink sink = new(json, limit, options.FetchBytesMax, encodings);
-        long next = FetchedRecords.ReadInto(fetch, offset, reader, sink, room);
+        long next = FetchedRecords.ReadInto(fetch, offset, reader, sink, room, unfinished);
         json.WriteEndArray();
         json.WriteNumber("nextOffset"u8, next);
         json.WriteString("history"u8, history.ToString());

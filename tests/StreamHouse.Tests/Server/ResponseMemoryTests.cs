@@ -11,6 +11,7 @@ using StreamHouse.FrontEnds.Http;
 using StreamHouse.Records;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Budgets;
+using StreamHouse.Services.Reading;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Http;
 using StreamHouse.Tests.Rpc;
@@ -43,7 +44,8 @@ public sealed class ResponseMemoryTests : IAsyncLifetime
         _grpc = await GrpcTestServer.StartAsync(_rig.Broker, register: Register);
         _http = await HttpTestServer.StartAsync(_rig.Broker, new HttpApiOptions { FetchBytesMax = 1 << 20 }, Register);
 
-        void Register(IServiceCollection services) => services.AddSingleton(new ResponseMemory(_memory, _sendClock));
+        void Register(IServiceCollection services) =>
+            services.AddSingleton(new ResponseMemory(_memory, _sendClock)).AddSingleton(new UnfinishedBatches(_memory, _sendClock));
     }
 
     public async ValueTask DisposeAsync()
@@ -220,6 +222,24 @@ public sealed class ResponseMemoryTests : IAsyncLifetime
             ((int)(await events.ReadAsync())!.Json["offset"]!).ShouldBe(i);
             _memory.Held.ShouldBeLessThan(Count * value.Length);
         }
+    }
+
+    [Fact]
+    public async Task A_compressed_batch_counts_until_its_last_page()
+    {
+        const int Count = 150, ValueBytes = 1000;
+        using RecordBatchBuilder builder = new();
+        for (int i = 0; i < Count; i++)
+        {
+            builder.Add(1000, default, new byte[ValueBytes]);
+        }
+        (await _rig.Append(_topic, builder.Build(new RecordBatchOptions { Codec = CompressionCodec.Lz4 }).ToArray())).Error.ShouldBe(default);
+
+        await _http.GetAsync($"{Records}&limit=1");
+        _memory.Held.ShouldBeGreaterThan(Count * ValueBytes);
+
+        (await _http.GetAsync($"{Records}&limit={Count}")).Json["records"]!.AsArray().Count.ShouldBe(Count);
+        await Eventually.TrueAsync(() => _memory.Held == 0);
     }
 
     // The bytes of an HTTP/2 client whose flow control never pauses the server, so that the socket does.
