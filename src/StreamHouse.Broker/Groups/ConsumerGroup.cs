@@ -29,6 +29,7 @@ internal sealed partial class ConsumerGroup
     private readonly FailureLatch _latch;
     private long _lookAt = long.MaxValue;
     private BrokerErrorCode _closed;
+    private TaskCompletionSource<bool>? _nextRebalance;
 
     /// <param name="name">The group id.</param>
     /// <param name="number">Distinguishes this object from earlier groups with the same id.</param>
@@ -245,6 +246,16 @@ internal sealed partial class ConsumerGroup
         }
     }
 
+    /// <summary>See <see cref="IGroupCoordinator.NextRebalanceAsync"/>.</summary>
+    public Task<bool> NextRebalanceAsync()
+    {
+        lock (_lock)
+        {
+            return _closed != BrokerErrorCode.None ? Task.FromResult(false)
+                : (_nextRebalance ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        }
+    }
+
     /// <summary>See <see cref="IGroupCoordinator.LeaveAsync"/>.</summary>
     public async Task<LeaveResult> LeaveAsync(IReadOnlyList<LeavingMember> leaving)
     {
@@ -313,6 +324,7 @@ internal sealed partial class ConsumerGroup
         lock (_lock)
         {
             _closed = _existence.Closed = reason;
+            _nextRebalance?.TrySetResult(false);
             foreach (Member member in Members.All)
             {
                 member.Refuse(reason, GroupErrors.MessageOf(reason));
@@ -358,6 +370,11 @@ internal sealed partial class ConsumerGroup
             return;
         }
         FollowChildren();
+        if (_rebalance.State == GroupState.PreparingRebalance)
+        {
+            _nextRebalance?.TrySetResult(true);
+            _nextRebalance = null;
+        }
         _existence.AfterChange();
         long next = Math.Min(_rebalance.NextDue, _protocols.Assigned?.NextDue ?? long.MaxValue);
         if (next < _lookAt || next == long.MaxValue)

@@ -180,6 +180,9 @@ internal sealed class GroupCoordinator : IGroupCoordinator, IAsyncDisposable
             : BrokerErrorCode.InvalidGroupId);
 
     /// <inheritdoc/>
+    public Task<bool> NextRebalanceAsync(string group) => With(group, Task.FromResult(false), static g => g.NextRebalanceAsync());
+
+    /// <inheritdoc/>
     public async Task<MemberHeartbeatResult> MemberHeartbeatAsync(MemberHeartbeat request, CancellationToken ct)
     {
         try

@@ -169,6 +169,10 @@ internal sealed class GroupShards : IGroupCoordinator, IAsyncDisposable
         error => error == BrokerErrorCode.Overloaded ? BrokerErrorCode.None : error, waits: false);
 
     /// <inheritdoc/>
+    public Task<bool> NextRebalanceAsync(string group) =>
+        Volatile.Read(ref _led[NumberOf(group)]) is { IsLoaded: true } led ? led.Coordinator.NextRebalanceAsync(group) : Task.FromResult(false);
+
+    /// <inheritdoc/>
     public Task<MemberHeartbeatResult> MemberHeartbeatAsync(MemberHeartbeat request, CancellationToken ct) => RunAsync(
         request.Group, coordinator => coordinator.MemberHeartbeatAsync(request, ct),
         error => MemberHeartbeatResult.Refused(error, Explain(request.Group, error)));

@@ -34,6 +34,7 @@ internal sealed class GroupMember : IAsyncDisposable
     private IReadOnlyCollection<string> _topics = [];
     private Task _beating = Task.CompletedTask;
     private Task _committing = Task.CompletedTask;
+    private bool _serverHoldsHeartbeats;
 
     public GroupMember(
         string group, IClientTransport transport, Admin admin, ConsumerOptions options, IPartitionOwner owner, DeliveryGate gate, TimeProvider clock,
@@ -136,11 +137,24 @@ internal sealed class GroupMember : IAsyncDisposable
         try
         {
             await JoinAsync(ct).OffContext();
-            await StayAsync(ct).OffContext();
+            await WatchAndStayAsync(ct).OffContext();
         }
         catch (Exception e) when (!ct.IsCancellationRequested)
         {
             await HandleAsync(Unexpected(e), ct).OffContext();
+        }
+    }
+
+    private async Task WatchAndStayAsync(CancellationToken ct)
+    {
+        if (!_serverHoldsHeartbeats || _signals.Current != MemberSignal.None || _heartbeats.Member is not { } member)
+        {
+            await StayAsync(ct).OffContext();
+            return;
+        }
+        await using (new RebalanceWatch(_calls, member, _signals, _options.Membership.HeartbeatInterval, _clock).OffContext())
+        {
+            await StayAsync(ct).OffContext();
         }
     }
 
@@ -179,6 +193,7 @@ internal sealed class GroupMember : IAsyncDisposable
         }
         long askedAt = _clock.GetTimestamp();
         _state.OnJoined(joined.MemberId, joined.Generation);
+        _serverHoldsHeartbeats = joined.HoldsHeartbeats;
         MemberIdentity member = new(joined.MemberId, joined.Generation);
         _heartbeats.OnContact(askedAt);
         _heartbeats.Member = _committer.Member = member;

@@ -55,10 +55,14 @@ internal sealed class MemberCalls(IClientTransport transport, string group, Grou
     }
 
     /// <returns>Whether the group is rebalancing.</returns>
-    public async Task<bool> HeartbeatAsync(MemberIdentity member, CancellationToken ct)
+    public Task<bool> HeartbeatAsync(MemberIdentity member, CancellationToken ct) => HeartbeatAsync(member, TimeSpan.Zero, ct);
+
+    /// <summary>Sends a heartbeat that the server may hold until a rebalance begins.</summary>
+    /// <returns>Whether the group is rebalancing.</returns>
+    public async Task<bool> HeartbeatAsync(MemberIdentity member, TimeSpan wait, CancellationToken ct)
     {
-        GroupHeartbeatRequest request = new() { Group = group, Member = ToMessage(member) };
-        return (await transport.CallAsync(GroupService.Heartbeat, request, options.SessionTimeout / 3, ct).OffContext()).RebalanceInProgress;
+        GroupHeartbeatRequest request = new() { Group = group, Member = ToMessage(member), WaitMs = (int)wait.TotalMilliseconds };
+        return (await transport.CallAsync(GroupService.Heartbeat, request, wait + (options.SessionTimeout / 3), ct).OffContext()).RebalanceInProgress;
     }
 
     /// <summary>Leaves the group. After a failure, which is only logged, the session expires by itself.</summary>

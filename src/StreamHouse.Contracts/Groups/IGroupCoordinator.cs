@@ -35,6 +35,11 @@ public interface IGroupCoordinator
     /// </returns>
     ValueTask<BrokerErrorCode> HeartbeatAsync(string group, MemberIdentity member, CancellationToken ct);
 
+    /// <summary>
+    /// Completes with true when a classic group's next rebalance begins, and with false if this process cannot tell. It may never complete.
+    /// </summary>
+    Task<bool> NextRebalanceAsync(string group) => Task.FromResult(false);
+
     /// <summary>Serves a member whose partitions the server assigns. The group is stored before the member learns of a change.</summary>
     /// <param name="request">The member and the group.</param>
     /// <param name="ct">Ends the wait. The request still takes effect.</param>

@@ -15,8 +15,10 @@ using MemberAssignment = StreamHouse.Contracts.Groups.MemberAssignment;
 namespace StreamHouse.FrontEnds.Grpc.Groups;
 
 /// <summary>Serves <c>streamhouse.v1.GroupService</c>.</summary>
-internal sealed class GroupService(IBroker broker, IHostApplicationLifetime lifetime) : Rpc.V1.GroupService.GroupServiceBase
+internal sealed class GroupService(IBroker broker, IHostApplicationLifetime lifetime, TimeProvider clock) : Rpc.V1.GroupService.GroupServiceBase
 {
+    private const int HeartbeatWaitMsMax = 60_000;
+
     private readonly GroupOffsetService _offsets = new(broker);
 
     /// <summary>Reads how the member identifies itself.</summary>
@@ -56,6 +58,7 @@ internal sealed class GroupService(IBroker broker, IHostApplicationLifetime life
             Protocol = joined.Protocol,
             LeaderId = joined.LeaderId,
             SkipAssignment = joined.SkipAssignment,
+            HoldsHeartbeats = !broker.Server.ForwardsAll,
         };
         foreach (StreamHouse.Contracts.Groups.JoinedMember member in joined.Members)
         {
@@ -89,13 +92,22 @@ internal sealed class GroupService(IBroker broker, IHostApplicationLifetime life
 
     public override async Task<GroupHeartbeatResponse> Heartbeat(GroupHeartbeatRequest request, ServerCallContext context)
     {
+        // The watch begins first. Otherwise it would miss a rebalance that begins just after the heartbeat.
+        Task<bool>? rebalance = request.WaitMs > 0 ? broker.Groups.NextRebalanceAsync(request.Group) : null;
         BrokerErrorCode error = await broker.Groups.HeartbeatAsync(request.Group, IdentityOf(request.Member), context.CancellationToken);
         if (error == BrokerErrorCode.RebalanceInProgress)
         {
             return new GroupHeartbeatResponse { RebalanceInProgress = true };
         }
         ThrowIfFailed(request.Group, error, null);
-        return new GroupHeartbeatResponse();
+        if (rebalance is null)
+        {
+            return new GroupHeartbeatResponse();
+        }
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
+        Task waiting = rebalance.WaitAsync(TimeSpan.FromMilliseconds(Math.Min(request.WaitMs, HeartbeatWaitMsMax)), clock, ending.Token);
+        await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        return new GroupHeartbeatResponse { RebalanceInProgress = rebalance.IsCompleted && await rebalance };
     }
 
     public override async Task<LeaveGroupResponse> Leave(LeaveGroupRequest request, ServerCallContext context)
