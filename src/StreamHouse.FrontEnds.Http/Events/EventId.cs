@@ -15,7 +15,7 @@ internal readonly record struct EventPosition(long Offset, long Epoch)
 
 /// <summary>
 /// A parsed Last-Event-ID, such as <c>0:15:3,2:7:3@TOPIC.MARK</c>. The topic's id, the epochs and the mark name the history that the offsets belong to.
-/// A client can also write one itself, with only partitions and offsets.
+/// A client can also write one itself, with only partitions and offsets. Ids of many partitions have <see cref="PackedPositions"/>.
 /// </summary>
 internal sealed record EventId(Dictionary<int, EventPosition> Positions, TopicId? Topic, string? Mark)
 {
@@ -30,8 +30,16 @@ internal sealed record EventId(Dictionary<int, EventPosition> Positions, TopicId
             topic = Guid.TryParseExact(names[0], "N", out Guid parsed) ? new TopicId(parsed) : throw Invalid(id);
             mark = names is not [_, string given] ? null : ReadHistory.IsMark(given) ? given : throw Invalid(id);
         }
+        Dictionary<int, EventPosition>? positions =
+            halves[0] is [PackedPositions.Sign, ..] ? PackedPositions.Parse(halves[0].AsSpan(1)) : ParseList(halves[0]);
+        return new EventId(positions ?? throw Invalid(id), topic, mark);
+    }
+
+    // Returns null if the list is malformed.
+    private static Dictionary<int, EventPosition>? ParseList(string list)
+    {
         Dictionary<int, EventPosition> positions = [];
-        foreach (string[] parts in halves[0].Split(',').Select(position => position.Split(':')))
+        foreach (string[] parts in list.Split(',').Select(position => position.Split(':')))
         {
             long epoch = EventPosition.Unknown;
             if (parts.Length is not (2 or 3)
@@ -40,10 +48,10 @@ internal sealed record EventId(Dictionary<int, EventPosition> Positions, TopicId
                 || (parts.Length == 3 && !TryParse(parts[2], out epoch))
                 || !positions.TryAdd(partition, new EventPosition(offset, epoch)))
             {
-                throw Invalid(id);
+                return null;
             }
         }
-        return new EventId(positions, topic, mark);
+        return positions;
     }
 
     private static bool TryParse(string text, out long number) =>

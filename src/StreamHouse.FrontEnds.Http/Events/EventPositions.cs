@@ -14,6 +14,9 @@ namespace StreamHouse.FrontEnds.Http.Events;
 /// </summary>
 internal sealed class EventPositions(TopicId topic, int[] partitions, EventPosition[] positions, string? mark)
 {
+    // Ids of more partitions are packed, because each event has one.
+    private const int ListedMax = 16;
+
     private readonly List<int> _followed = [.. Enumerable.Range(0, partitions.Length)];
     private string? _mark = mark;
     private byte[] _idEnd = EndOfId(topic, mark);
@@ -88,6 +91,19 @@ internal sealed class EventPositions(TopicId topic, int[] partitions, EventPosit
     /// <summary>Writes the id.</summary>
     public void WriteId(PooledWriter output)
     {
+        if (IsPlain || partitions.Length <= ListedMax)
+        {
+            WriteList(output);
+        }
+        else
+        {
+            PackedPositions.Write(partitions, positions, output);
+        }
+        output.Write(IsPlain ? [] : _idEnd);
+    }
+
+    private void WriteList(PooledWriter output)
+    {
         const int LongestPosition = 64;
         for (int i = 0; i < partitions.Length; i++)
         {
@@ -100,7 +116,6 @@ internal sealed class EventPositions(TopicId topic, int[] partitions, EventPosit
                 : Utf8.TryWrite(room, CultureInfo.InvariantCulture, $"{separator}{partitions[i]}:{offset}:{epoch}", out written);
             output.Advance(written);
         }
-        output.Write(IsPlain ? [] : _idEnd);
     }
 
     private static byte[] EndOfId(TopicId topic, string? mark) => Encoding.ASCII.GetBytes(mark is null ? $"@{topic.Value:N}" : $"@{topic.Value:N}.{mark}");
