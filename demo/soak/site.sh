@@ -26,7 +26,6 @@ settings=(
   Lifecycle:OrphanScanInterval=5m Lifecycle:OrphanAge=5m Lifecycle:OrphanRetention=5m
   Transactions:IdRetention=5m Groups:OffsetsRetention=5m Groups:OffsetsCheckInterval=1m Tail:ProducersMax=1000
   "TlsCertificatePath=$folder/clients.pem" "TlsKeyPath=$folder/clients.key"
-  "Peers:TlsCertificatePath=$folder/peers.pem" "Peers:TlsKeyPath=$folder/peers.key" "Peers:TlsAuthorityPath=$folder/peers-ca.pem"
 )
 
 # make_certificate NAME: makes an authority, and one certificate of it.
@@ -61,7 +60,6 @@ as_admin() { ctl node-1 "$@" --tls-ca "$folder/clients-ca.pem" --user admin --pa
 
 say "Starting a $kind of three servers with TLS, logins and 512 MiB each"
 make_certificate clients
-make_certificate peers
 for user in admin shop; do (umask 077; openssl rand -hex 16 >"$folder/$user.password"); done
 if [ "$kind" = cluster ]; then
   for name in "${names[@]}"; do make_disk "$name"; done
