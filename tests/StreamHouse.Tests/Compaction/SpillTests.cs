@@ -17,7 +17,8 @@ public sealed class SpillTests : IAsyncLifetime
     // The map holds 768 keys, and an object has about 32 KiB.
     private static readonly BrokerOptions Small = ByHand with
     {
-        Compaction = AtOnce with { KeyMapBytesMax = 32 << 10 }, Merging = ByHand.Merging with { MemoryBytesMax = 128 << 10 },
+        Compaction = AtOnce with { KeyMapBytesMax = 32 << 10 },
+        Merging = ByHand.Merging with { MemoryBytesMax = 128 << 10 },
     };
 
     private readonly LogLines _log = new();
