@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using StreamHouse.Contracts.Threading;
 using StreamHouse.Hosting.Peers;
 using StreamHouse.Raft.Hosting.Links;
@@ -9,6 +10,7 @@ namespace StreamHouse.Hosting.Calling;
 /// <summary>The calls over one link. A call that was sent is never repeated, because it could take effect twice. Thread-safe.</summary>
 /// <param name="address">The host and the peer port.</param>
 /// <param name="idleMax">The link ends after this time without calls.</param>
+[SuppressMessage("Design", "CA1001", Justification = "A semaphore without a wait handle holds nothing.")]
 internal sealed class OutgoingCalls(string address, TimeSpan idleMax)
 {
     /// <summary>A call waits while this many lack their reply. That includes those whose callers have given up.</summary>

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
@@ -5,6 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace StreamHouse.Raft.Hosting.Links;
 
 /// <summary>Decides whom a server accepts at the other end of a connection: each server with one of its keys. Thread-safe.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "A token source without a timer holds nothing.")]
 internal class LinkTrust(LinkKeys keys)
 {
     public static readonly LinkFailure OtherSecret = new(LinkFault.OtherSecret, "it lacks this cluster's secret (Peers:SecretPath)");

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -10,6 +11,7 @@ using static StreamHouse.Raft.Tests.Links.LinkRig;
 namespace StreamHouse.Raft.Tests.Links;
 
 /// <summary>The rules of a link, with real sockets and threads. <see cref="LinkMutationTests"/> breaks each of them.</summary>
+[SuppressMessage("Usage", "xUnit1069", Justification = "The limit only guards against a hang, and reads of a link take no token.")]
 public sealed class LinkTests
 {
     private const int Limit = 120_000;
