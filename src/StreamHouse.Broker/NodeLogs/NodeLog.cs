@@ -203,6 +203,9 @@ public sealed class NodeLog : IAsyncDisposable
         if (endOffset == long.MaxValue)
         {
             _writer.End(group);
+
+            // An idle log would keep this hint in memory for ever.
+            _writer.WriteHints();
         }
     }
 
