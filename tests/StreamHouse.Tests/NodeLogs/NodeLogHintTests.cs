@@ -34,6 +34,19 @@ public sealed class NodeLogHintTests
         ShouldHaveHints(rig, groups);
     }
 
+    [Fact]
+    public void An_idle_log_writes_the_hint_of_a_deleted_topic_by_itself()
+    {
+        LogRig rig = new LogRig().Open();
+
+        rig.Log.MarkTiered(1, long.MaxValue);
+        rig.FallIdle();
+        rig.FallIdle();
+
+        using ScanResult scan = new(rig.Device.Copy());
+        scan.Hints.ShouldBe([(1L, long.MaxValue)]);
+    }
+
     private static LogRig WithUnwrittenHints(int groups)
     {
         LogRig rig = new LogRig().Open();
