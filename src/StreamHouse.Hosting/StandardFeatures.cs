@@ -17,5 +17,5 @@ internal static class StandardFeatures
     /// <summary>The settings of a server with no further features.</summary>
     public static SettingCatalog Settings => Catalog.Value;
 
-    public static ServerBuilder Create() => new ServerBuilder().AddCore().AddKafka().AddGrpc().AddHttp().AddPeers().AddRegistry().AddApply();
+    public static ServerBuilder Create() => new ServerBuilder().AddCore().AddKafka().AddGrpc().AddHttp().AddPeers(ClusterSettings.PeerPortOf).AddRegistry().AddApply();
 }

@@ -41,7 +41,7 @@ internal sealed partial class ClusterHost(Surroundings host, SecretFile secret, 
     {
         NodeFolder? folder = data is null ? null : OpenFolder(data);
         Peering peering = Peering = CreatePeering();
-        peering.Listen(PeerOptions.AddressOf(host.Settings));
+        peering.Listen(ClusterSettings.PeerPortOf(host.Settings));
         NodeOptions options = ClusterSettings.OptionsOf(host.Settings, folder is null ? 0 : peering.Port);
         NodePorts ports = PortsOf(peering, folder) with { Raft = folder is null ? null : peering.CreateRaftPorts(LinkService.Raft) };
         if (folder is not null)

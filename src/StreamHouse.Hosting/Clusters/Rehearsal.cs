@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Hosting.Calling;
+using StreamHouse.Hosting.Peers.Calling;
 using StreamHouse.Raft.Hosting;
 using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Raft.Hosting.Ports;

@@ -10,7 +10,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
-using StreamHouse.Hosting.Release060;
+using StreamHouse.Hosting.Peers.Release060;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Rpc.Errors;
 using StreamHouse.Rpc.Peer.V1;

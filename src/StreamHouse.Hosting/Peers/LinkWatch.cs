@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Contracts.Cluster;
-using StreamHouse.Hosting.Release060;
+using StreamHouse.Hosting.Peers.Release060;
 using StreamHouse.Raft.Hosting.Links;
 
 namespace StreamHouse.Hosting.Peers;
@@ -24,7 +24,7 @@ internal sealed class LinkWatch(LinkTrust trust) : IPeerWatch
     }
 
     public Task WatchAsync(ClusterNode peer, Action<bool> onReachable, CancellationToken ct) => OlderServers.FindLinks(peer) is { } address
-        ? Task.Run(() => WatchAsync(PeerTls.EndPointOf(address), onReachable, ct), ct)
+        ? Task.Run(() => WatchAsync(PeerAddresses.EndPointOf(address), onReachable, ct), ct)
         : new TcpPeerWatch().WatchAsync(peer, onReachable, ct);
 
     private async Task WatchAsync(DnsEndPoint address, Action<bool> onReachable, CancellationToken ct)

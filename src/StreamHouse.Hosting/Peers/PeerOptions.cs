@@ -1,7 +1,4 @@
 using System.ComponentModel.DataAnnotations;
-using System.Net;
-using StreamHouse.Hosting.Settings;
-using StreamHouse.Services.Settings;
 using StreamHouse.Services.Tls;
 
 namespace StreamHouse.Hosting.Peers;
@@ -18,15 +15,4 @@ internal sealed record PeerOptions : TlsSettings
 
     /// <summary>File with the secret that all servers of a Raft cluster share.</summary>
     public string SecretPath { get; init; } = "";
-
-    /// <summary>Returns the address to bind. The others learn a server's port from the metadata, unless the server holds replicas.</summary>
-    /// <remarks>So a server that may share its machine with others takes a free port by default.</remarks>
-    public static IPEndPoint AddressOf(ServerSettings settings)
-    {
-        (ServerOptions server, PeerOptions peers) = (settings.Get<ServerOptions>(), settings.Get<PeerOptions>());
-        bool isGiven = peers.TlsCertificatePath.Length > 0 || settings.InForce.Any(static s => s is { Setting.Key: "Peers:Port", Source.Length: > 0 });
-        bool holds = server is { IsCluster: true, IsApiServer: false } || settings.Get<ClusterOptions>().HoldsReplicas;
-        bool mayShareMachine = IPAddress.IsLoopback(server.BindAddress) || server.GrpcPort != new ServerOptions().GrpcPort;
-        return new(server.BindAddress, isGiven || holds || !mayShareMachine ? peers.Port : 0);
-    }
 }

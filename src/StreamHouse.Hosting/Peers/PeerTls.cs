@@ -24,13 +24,6 @@ internal sealed class PeerTls(LinkKeys keys, ListenerTls? certificates, ILogger 
     /// <summary>Whether the operator has given this server a certificate.</summary>
     public bool HasAuthority => certificates is not null;
 
-    /// <summary>Takes a URL, or a host and a port.</summary>
-    public static DnsEndPoint EndPointOf(string address)
-    {
-        Uri uri = new(address.Contains("://", StringComparison.Ordinal) ? address : $"tcp://{address}");
-        return new(uri.IdnHost, uri.Port);
-    }
-
     public override SslServerAuthenticationOptions ForServer(Action<LinkFailure> onRefused) =>
         certificates?.ForServer(reason => onRefused(new(LinkFault.Untrusted, reason))) ?? base.ForServer(onRefused);
 

@@ -1,7 +1,8 @@
+using System.Net;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Contracts;
 using StreamHouse.FrontEnds.Grpc;
-using StreamHouse.Hosting.Release060;
+using StreamHouse.Hosting.Peers.Release060;
 using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Services.Features;
 using StreamHouse.Services.Listening;
@@ -14,17 +15,17 @@ namespace StreamHouse.Hosting.Peers;
 /// <summary>Registers the calls between the servers of a fleet. They have a port of their own.</summary>
 internal static class PeersFeature
 {
-    public static ServerBuilder AddPeers(this ServerBuilder server) => server
+    public static ServerBuilder AddPeers(this ServerBuilder server, Func<ServerSettings, IPEndPoint> addressOf) => server
         .AddSettings(OptionSection.Of<PeerOptions>("Peers"))
         .AddListener((settings, tls) =>
-            settings.Get<ServerOptions>().IsDistributed ? server.PlanWeb(PortOf(settings, tls), static _ => LinkPort.ConnectionsMax) : null)
+            settings.Get<ServerOptions>().IsDistributed ? server.PlanWeb(PortOf(addressOf(settings), tls), static _ => LinkPort.ConnectionsMax) : null)
         .AddToPort(BoundListener.Grpc, new WebModule { Register = Register, Map = MapAtGrpcPort })
         // The consoles of other servers call the API here.
         .AddToPort(BoundListener.Peers, GrpcFeature.Api)
         .AddToPort(BoundListener.Peers, new WebModule { Register = Register, Map = static app => Map(app) });
 
-    private static PlannedPort PortOf(ServerSettings settings, ServerTls tls) => new(
-        BoundListener.Peers, PeerOptions.PortName, PeerOptions.PortFlag, PeerOptions.AddressOf(settings), FrontEnd.Grpc)
+    private static PlannedPort PortOf(IPEndPoint address, ServerTls tls) => new(
+        BoundListener.Peers, PeerOptions.PortName, PeerOptions.PortFlag, address, FrontEnd.Grpc)
     {
         Name = "The port for other servers",
         Tls = tls.Peers,

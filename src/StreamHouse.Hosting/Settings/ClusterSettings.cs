@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using System.Net.Sockets;
 using StreamHouse.Broker;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Hosting.Peers;
@@ -85,11 +84,18 @@ internal static class ClusterSettings
 
     /// <summary>Host and port at which the other servers reach the peer port.</summary>
     public static string AddressOf(ServerOptions server, int port) =>
-        Join(server.AdvertisedHost.Length > 0 ? server.AdvertisedHost : server.BindAddress.ToString(), port);
+        PeerAddresses.Join(server.AdvertisedHost.Length > 0 ? server.AdvertisedHost : server.BindAddress.ToString(), port);
 
-    public static string Join(string host, int port) => string.Create(
-        CultureInfo.InvariantCulture,
-        $"{(IPAddress.TryParse(host, out IPAddress? ip) && ip.AddressFamily == AddressFamily.InterNetworkV6 ? $"[{ip}]" : host.ToLowerInvariant())}:{port}");
+    /// <summary>Returns the address of the peer port. The others learn a server's port from the metadata, unless the server holds replicas.</summary>
+    /// <remarks>So a server that may share its machine with others takes a free port by default.</remarks>
+    public static IPEndPoint PeerPortOf(ServerSettings settings)
+    {
+        (ServerOptions server, PeerOptions peers) = (settings.Get<ServerOptions>(), settings.Get<PeerOptions>());
+        bool isGiven = peers.TlsCertificatePath.Length > 0 || settings.InForce.Any(static s => s is { Setting.Key: "Peers:Port", Source.Length: > 0 });
+        bool holds = server is { IsCluster: true, IsApiServer: false } || settings.Get<ClusterOptions>().HoldsReplicas;
+        bool mayShareMachine = IPAddress.IsLoopback(server.BindAddress) || server.GrpcPort != new ServerOptions().GrpcPort;
+        return new(server.BindAddress, isGiven || holds || !mayShareMachine ? peers.Port : 0);
+    }
 
     private static string[] Split(string list) => list.Split([',', ';', ' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
 
@@ -101,7 +107,7 @@ internal static class ClusterSettings
         int port = DefaultPort;
         return Uri.CheckHostName(host) != UriHostNameType.Unknown && host is not ("0.0.0.0" or "::") && !host.All(char.IsAsciiDigit)
             && (colon < 0 || (int.TryParse(address.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out port) && port is > 0 and <= 65535))
-            ? Join(host, port)
+            ? PeerAddresses.Join(host, port)
             : null;
     }
 }

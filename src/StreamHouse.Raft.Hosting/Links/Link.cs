@@ -40,7 +40,7 @@ internal sealed class Link(LinkTls tls) : IDisposable
         // The timer does not repeat by itself. After a pause of this process, the overdue pings would count as the other end's silence.
         _pings = new(_ =>
         {
-            PingOrBreak();
+            PingOrEnd();
             _pings!.Change(interval, Timeout.InfiniteTimeSpan);
         });
         _pings.Change(interval, Timeout.InfiniteTimeSpan);
@@ -149,7 +149,7 @@ internal sealed class Link(LinkTls tls) : IDisposable
     // A disposed stream throws an InvalidOperationException.
     private static bool IsBroken(Exception e) => e is IOException or AuthenticationException or InvalidOperationException;
 
-    private void PingOrBreak()
+    private void PingOrEnd()
     {
         _silentPings = tls.Socket.HasHeard() ? 0 : _silentPings + 1;
         if (_silentPings >= SilentPingsMax)

@@ -26,7 +26,7 @@ internal sealed class ConsoleConnections(ServerIdentity identity, ICluster clust
         Uri server = context.InitialRequestMessage.RequestUri!;
         if (peers is null || IsAt(OwnAddress, server))
         {
-            return Own.Tls is { } tls ? await TlsConnector.OpenAsync(PeerTls.EndPointOf(OwnAddress), tls.ForItself(), ct) : await OpenAsync(OwnAddress, ct);
+            return Own.Tls is { } tls ? await TlsConnector.OpenAsync(PeerAddresses.EndPointOf(OwnAddress), tls.ForItself(), ct) : await OpenAsync(OwnAddress, ct);
         }
         IReadOnlyDictionary<string, string> other = cluster.View?.Nodes.Select(node => node.Session.Endpoints)
             .FirstOrDefault(endpoints => IsAt(endpoints.GetValueOrDefault(BoundListener.Grpc), server))
@@ -34,7 +34,7 @@ internal sealed class ConsoleConnections(ServerIdentity identity, ICluster clust
 
         // Only a server of 0.6.0 can lack a peer port.
         return other.TryGetValue(BoundListener.Peers, out string? address)
-            ? await peers.ConnectAsync(PeerTls.EndPointOf(address), [SslApplicationProtocol.Http2], ct)
+            ? await peers.ConnectAsync(PeerAddresses.EndPointOf(address), [SslApplicationProtocol.Http2], ct)
             : peers.HasAuthority ? throw new IOException($"{server.Authority} has no certificate for other servers.")
             : await OpenAsync(other[BoundListener.Grpc], ct);
     }
@@ -44,7 +44,7 @@ internal sealed class ConsoleConnections(ServerIdentity identity, ICluster clust
         Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            await socket.ConnectAsync(PeerTls.EndPointOf(address), ct);
+            await socket.ConnectAsync(PeerAddresses.EndPointOf(address), ct);
             return new NetworkStream(socket, ownsSocket: true);
         }
         catch

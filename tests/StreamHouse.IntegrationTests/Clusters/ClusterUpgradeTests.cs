@@ -1,6 +1,6 @@
 using System.Net;
 using Confluent.Kafka;
-using StreamHouse.Hosting.Release060;
+using StreamHouse.Hosting.Peers.Release060;
 using StreamHouse.IntegrationTests.Audits;
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Releases;

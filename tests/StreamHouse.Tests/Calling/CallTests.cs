@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using StreamHouse.Contracts;
-using StreamHouse.Hosting.Calling;
+using StreamHouse.Hosting.Peers.Calling;
 using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Replication;
 using StreamHouse.Replication.Calls;

@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using StreamHouse.Hosting.Peers;
-using StreamHouse.Hosting.Release060;
+using StreamHouse.Hosting.Peers.Release060;
 using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Rpc.Tls;
 using StreamHouse.Services.Listening;

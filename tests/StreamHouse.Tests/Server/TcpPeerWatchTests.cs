@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using StreamHouse.Contracts.Cluster;
-using StreamHouse.Hosting.Release060;
+using StreamHouse.Hosting.Peers.Release060;
 
 namespace StreamHouse.Tests.Server;
 

@@ -4,7 +4,7 @@ using StreamHouse.Raft.Hosting;
 using StreamHouse.Raft.Hosting.Identity;
 using StreamHouse.Raft.Hosting.Transport;
 
-namespace StreamHouse.Hosting.Release060;
+namespace StreamHouse.Hosting.Peers.Release060;
 
 /// <summary>Receives the streams of the peers. It reads no frame before it has accepted the greeting.</summary>
 /// <param name="host">Returns the host for a new stream. Null while none runs.</param>

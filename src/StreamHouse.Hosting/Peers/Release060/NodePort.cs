@@ -4,14 +4,13 @@ using Grpc.AspNetCore.Server.Model;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using StreamHouse.Hosting.Calling;
-using StreamHouse.Hosting.Peers;
+using StreamHouse.Hosting.Peers.Calling;
 using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Raft.Hosting.Transport;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Services.Listening;
 
-namespace StreamHouse.Hosting.Release060;
+namespace StreamHouse.Hosting.Peers.Release060;
 
 /// <summary>The web server for the calls and Raft's streams of 0.6.0. It starts for its first connection, and reads no body without the proof.</summary>
 /// <remarks>Such a node first tries bare TCP. This server takes that for a bad request, and the node then uses gRPC and HTTP.</remarks>

@@ -1,10 +1,9 @@
 using System.Net;
 using Grpc.Core;
 using StreamHouse.FrontEnds.Grpc.Security;
-using StreamHouse.Hosting.Peers;
 using StreamHouse.Raft.Hosting.Links;
 
-namespace StreamHouse.Hosting.Release060;
+namespace StreamHouse.Hosting.Peers.Release060;
 
 /// <summary>Without certificates, the engine of 0.6.0 calls the others at their gRPC port, in clear text.</summary>
 internal static class ClearTextPeers

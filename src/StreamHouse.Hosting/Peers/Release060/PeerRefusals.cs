@@ -1,7 +1,6 @@
-using StreamHouse.Hosting.Peers;
 using StreamHouse.Services.Logs;
 
-namespace StreamHouse.Hosting.Release060;
+namespace StreamHouse.Hosting.Peers.Release060;
 
 /// <summary>Logs that another server refuses this one, because it requires a certificate.</summary>
 internal sealed class PeerRefusals(ILogger log, HttpMessageHandler connections) : DelegatingHandler(connections)

@@ -1,12 +1,11 @@
 using System.Collections.Concurrent;
 using System.Net;
-using StreamHouse.Hosting.Calling;
-using StreamHouse.Hosting.Peers;
+using StreamHouse.Hosting.Peers.Calling;
 using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Replication;
 using StreamHouse.Replication.Ports;
 
-namespace StreamHouse.Hosting.Release060;
+namespace StreamHouse.Hosting.Peers.Release060;
 
 /// <summary>Repeats a call over HTTP/2 if its server knows no links. Objects and files have their own connections. Thread-safe.</summary>
 internal sealed class HttpCalls(INodeLinks links, OlderServers older) : INodeLinks, IDisposable

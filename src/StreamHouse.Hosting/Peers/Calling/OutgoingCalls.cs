@@ -1,11 +1,10 @@
 using System.Diagnostics.CodeAnalysis;
 using StreamHouse.Contracts.Threading;
-using StreamHouse.Hosting.Peers;
 using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Replication;
 using StreamHouse.Replication.Ports;
 
-namespace StreamHouse.Hosting.Calling;
+namespace StreamHouse.Hosting.Peers.Calling;
 
 /// <summary>The calls over one link. A call that was sent is never repeated, because it could take effect twice. Thread-safe.</summary>
 /// <param name="address">The host and the peer port.</param>

@@ -4,7 +4,7 @@ using StreamHouse.Raft.Hosting;
 using StreamHouse.Raft.Hosting.Identity;
 using StreamHouse.Raft.Hosting.Transport;
 
-namespace StreamHouse.Hosting.Release060;
+namespace StreamHouse.Hosting.Peers.Release060;
 
 /// <summary>The gRPC methods between nodes. The greeting travels in the headers. The only response is an empty message that accepts it.</summary>
 internal static class PeerProtocol

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 
-namespace StreamHouse.Hosting.Release060;
+namespace StreamHouse.Hosting.Peers.Release060;
 
 /// <summary>The fixed proof that 0.6.0 sends with each request to a peer port. Whoever has heard it once can repeat it.</summary>
 internal static class ClusterSecret

@@ -1,13 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
-using StreamHouse.Hosting.Peers;
-using StreamHouse.Hosting.Settings;
 using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Replication;
 using StreamHouse.Replication.Calls;
 using StreamHouse.Replication.Ports;
 
-namespace StreamHouse.Hosting.Calling;
+namespace StreamHouse.Hosting.Peers.Calling;
 
 /// <summary>Calls the peer ports of other servers. It opens a link when a call needs one. Thread-safe.</summary>
 internal sealed class NodeLinks(LinkTrust trust) : INodeLinks, IDisposable
@@ -50,10 +48,10 @@ internal sealed class NodeLinks(LinkTrust trust) : INodeLinks, IDisposable
 
     public async Task<IReadOnlyList<string>> ResolveAsync(string address, CancellationToken ct)
     {
-        DnsEndPoint name = PeerTls.EndPointOf(address);
+        DnsEndPoint name = PeerAddresses.EndPointOf(address);
         try
         {
-            return [.. (await Dns.GetHostAddressesAsync(name.Host, ct)).Select(ip => ClusterSettings.Join(ip.ToString(), name.Port))];
+            return [.. (await Dns.GetHostAddressesAsync(name.Host, ct)).Select(ip => PeerAddresses.Join(ip.ToString(), name.Port))];
         }
         catch (SocketException)
         {
@@ -74,7 +72,7 @@ internal sealed class NodeLinks(LinkTrust trust) : INodeLinks, IDisposable
 
     private OutgoingCalls Open(string address, CallLane lane)
     {
-        LinkTarget target = new(PeerTls.EndPointOf(address), LinkService.Calls, [(byte)lane], ConnectTimeout) { Blocks = lane == CallLane.Quick };
+        LinkTarget target = new(PeerAddresses.EndPointOf(address), LinkService.Calls, [(byte)lane], ConnectTimeout) { Blocks = lane == CallLane.Quick };
         OutgoingCalls calls = new(address, IdleMax);
         if (target.Blocks)
         {

@@ -3,7 +3,7 @@ using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Replication.Ports;
 using static System.Buffers.Binary.BinaryPrimitives;
 
-namespace StreamHouse.Hosting.Calling;
+namespace StreamHouse.Hosting.Peers.Calling;
 
 /// <summary>What a frame of a link for calls carries. The numbers are part of the wire format.</summary>
 internal enum CallKind : byte

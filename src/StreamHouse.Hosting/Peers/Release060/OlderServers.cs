@@ -1,13 +1,12 @@
 using System.Net.Security;
 using StreamHouse.Contracts.Cluster;
-using StreamHouse.Hosting.Peers;
 using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Raft.Hosting.Transport;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Replication.Rosters;
 using StreamHouse.Services.Listening;
 
-namespace StreamHouse.Hosting.Release060;
+namespace StreamHouse.Hosting.Peers.Release060;
 
 /// <summary>Talks to the servers of 0.6.0, which know no links. It sends and accepts their proof only while one of them exists. Thread-safe.</summary>
 internal sealed class OlderServers : IAsyncDisposable

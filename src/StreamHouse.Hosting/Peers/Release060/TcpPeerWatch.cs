@@ -5,7 +5,7 @@ using StreamHouse.Broker.Cluster;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Services.Listening;
 
-namespace StreamHouse.Hosting.Release060;
+namespace StreamHouse.Hosting.Peers.Release060;
 
 /// <summary>
 /// Keeps a plain TCP connection to the gRPC port of a process of 0.6.0. When a process ends, even by a crash, its kernel closes the connection and refuses

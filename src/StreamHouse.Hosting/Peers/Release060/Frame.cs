@@ -3,7 +3,7 @@ using Grpc.Core;
 using StreamHouse.Raft.Hosting.Pooling;
 using StreamHouse.Raft.Hosting.Transport;
 
-namespace StreamHouse.Hosting.Release060;
+namespace StreamHouse.Hosting.Peers.Release060;
 
 /// <summary>One gRPC message: the encoded messages of many groups.</summary>
 internal sealed record Frame(ArraySegment<byte> Bytes)

@@ -2,11 +2,10 @@ using System.Net;
 using System.Runtime.InteropServices;
 using Grpc.Core;
 using Grpc.Net.Client;
-using StreamHouse.Hosting.Settings;
 using StreamHouse.Raft.Hosting.Identity;
 using StreamHouse.Raft.Hosting.Transport;
 
-namespace StreamHouse.Hosting.Release060;
+namespace StreamHouse.Hosting.Peers.Release060;
 
 /// <summary>Sends the frames of one Raft host over gRPC.</summary>
 internal sealed class RaftStreams(OlderServers older, string service, long queueBytesMax)
@@ -31,7 +30,7 @@ internal sealed class RaftStreams(OlderServers older, string service, long queue
     {
         using var session = CancellationTokenSource.CreateLinkedTokenSource(ct);
         session.CancelAfter(AcceptTimeout);
-        string host = address is DnsEndPoint name ? ClusterSettings.Join(name.Host, name.Port) : $"{address}";
+        string host = address is DnsEndPoint name ? PeerAddresses.Join(name.Host, name.Port) : $"{address}";
         using var channel = GrpcChannel.ForAddress(
             $"http://{host}", new() { HttpClient = new(older.CreateHandler()) { Timeout = Timeout.InfiniteTimeSpan }, DisposeHttpClient = true });
         Metadata headers = [.. PeerProtocol.ToHeaders(greeting), new(ClusterSecret.Header, older.Proof)];

@@ -1,8 +1,8 @@
 using System.Net.Security;
-using StreamHouse.Hosting.Calling;
+using StreamHouse.Hosting.Peers.Calling;
 using StreamHouse.Raft.Hosting.Links;
 
-namespace StreamHouse.Hosting.Release060;
+namespace StreamHouse.Hosting.Peers.Release060;
 
 /// <summary>Splits the connections of 0.6.0 from the peer port. They are in clear text, or name <see cref="NodeProtocol"/> in their handshake.</summary>
 /// <param name="Port">The peer port.</param>

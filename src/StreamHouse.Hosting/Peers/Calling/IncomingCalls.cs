@@ -4,7 +4,7 @@ using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Replication.Calls;
 using StreamHouse.Replication.Ports;
 
-namespace StreamHouse.Hosting.Calling;
+namespace StreamHouse.Hosting.Peers.Calling;
 
 /// <summary>Answers a call. Null if nobody serves it now. The request is valid until the task has ended.</summary>
 internal delegate Task<PooledBytes>? CallHandler(string call, ReadOnlyMemory<byte> request, CancellationToken ct);
