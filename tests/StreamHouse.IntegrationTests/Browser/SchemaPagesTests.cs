@@ -250,7 +250,7 @@ public sealed class SchemaPagesTests(ConsoleFixture fixture) : BrowserTest(fixtu
     [Long("CI opens this page in another test.")]
     public async Task Server_without_a_registry_says_so_and_still_takes_records()
     {
-        ServerBuilder features = new ServerBuilder().AddCore().AddKafka().AddGrpc().AddHttp().AddPeers().AddConsole()
+        ServerBuilder features = new ServerBuilder().AddCore().AddKafka().AddGrpc().AddHttp().AddPeers(ClusterSettings.PeerPortOf).AddConsole()
             .AddSettings(OptionSection.Of<RegistryOptions>("Registry"));
         await using NodeServer server = await NodeServer.StartWithAsync(new SettingCatalog(features), nodes: null);
         await using StreamHouseClient client = new(new StreamHouseClientOptions { Addresses = [server.Grpc] });
