@@ -88,7 +88,7 @@ internal sealed class QuorumHosting(Surroundings host, DataFolder? folder, Liste
     {
         Peering peering = new(new(secret.DeriveKeys(), tls, host.Log), () => secret.Value, host.Logs);
         undo.Add(peering.DisposeAsync);
-        peering.Listen(ClusterSettings.PeerPortOf(host.Settings));
+        peering.Listen(Settings.ClusterSettings.PeerPortOf(host.Settings));
         return peering;
     }
 
