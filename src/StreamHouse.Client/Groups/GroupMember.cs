@@ -137,7 +137,12 @@ internal sealed class GroupMember : IAsyncDisposable
         try
         {
             await JoinAsync(ct).OffContext();
-            await WatchAndStayAsync(ct).OffContext();
+
+            // The watch must end before a rest, because its heartbeats would keep the session.
+            if (await WatchAndStayAsync(ct).OffContext())
+            {
+                await RestAsync(ct).OffContext();
+            }
         }
         catch (Exception e) when (!ct.IsCancellationRequested)
         {
@@ -145,16 +150,15 @@ internal sealed class GroupMember : IAsyncDisposable
         }
     }
 
-    private async Task WatchAndStayAsync(CancellationToken ct)
+    private async Task<bool> WatchAndStayAsync(CancellationToken ct)
     {
         if (!_serverHoldsHeartbeats || _signals.Current != MemberSignal.None || _heartbeats.Member is not { } member)
         {
-            await StayAsync(ct).OffContext();
-            return;
+            return await StayAsync(ct).OffContext();
         }
         await using (new RebalanceWatch(_calls, member, _signals, _options.Membership.HeartbeatInterval, _clock).OffContext())
         {
-            await StayAsync(ct).OffContext();
+            return await StayAsync(ct).OffContext();
         }
     }
 
@@ -230,8 +234,8 @@ internal sealed class GroupMember : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits for a reason to join again.</summary>
-    private async Task StayAsync(CancellationToken ct)
+    /// <summary>Waits for a reason to join again. Returns whether the user has stopped requesting records.</summary>
+    private async Task<bool> StayAsync(CancellationToken ct)
     {
         while (true)
         {
@@ -247,14 +251,13 @@ internal sealed class GroupMember : IAsyncDisposable
                 case MemberSignal.Away when _gate.IsAsking:
                     continue;
                 case MemberSignal.Away:
-                    await RestAsync(ct).OffContext();
-                    return;
+                    return true;
                 case MemberSignal.Failed:
                     throw error!;
                 case MemberSignal.Expired:
                     throw Expired();
                 default:
-                    return;
+                    return false;
             }
         }
     }

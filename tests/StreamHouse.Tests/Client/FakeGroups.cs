@@ -29,6 +29,9 @@ internal sealed class FakeGroups(FakeCluster cluster, TimeProvider clock)
 
     public int Heartbeats { get; private set; }
 
+    /// <summary>Whether members send their extra heartbeats. Those are answered at once.</summary>
+    public bool HoldsHeartbeats { get; set; }
+
     public GroupDescription Describe(string group) => Coordinator.DescribeAsync(group, default).GetAwaiter().GetResult();
 
     public void Restart()
@@ -78,6 +81,7 @@ internal sealed class FakeGroups(FakeCluster cluster, TimeProvider clock)
             Protocol = joined.Protocol,
             LeaderId = joined.LeaderId,
             SkipAssignment = joined.SkipAssignment,
+            HoldsHeartbeats = HoldsHeartbeats,
         };
         foreach (StreamHouse.Contracts.Groups.JoinedMember member in joined.Members)
         {

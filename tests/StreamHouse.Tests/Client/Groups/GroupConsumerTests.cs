@@ -292,6 +292,26 @@ public sealed class GroupConsumerTests
     });
 
     [Fact]
+    public void Static_member_whose_user_is_stuck_loses_its_partitions_with_its_session() => Run(2, rig =>
+    {
+        rig.Cluster.Groups!.HoldsHeartbeats = true;
+        GroupUser first = rig.Join(new GroupMemberOptions { InstanceId = "a", RebalanceTimeout = TimeSpan.FromSeconds(30) });
+        GroupUser second = rig.Join();
+        rig.Advance(20);
+        first.Hold();
+        Fill(rig, 2, 2);
+        rig.Advance(5);
+        first.Forget();
+
+        rig.Advance(100);
+
+        second.Partitions.ShouldBe([0, 1]);
+        first.Free();
+        rig.Advance(20);
+        CloseAll(rig, first, second);
+    });
+
+    [Fact]
     public void New_partitions_and_topics_that_come_late_are_found() => Run(1, rig =>
     {
         rig.Cluster.Topics.Clear();
