@@ -134,6 +134,9 @@ public sealed class PromotionTests
         await using RegionRig rig = await RegionRig.StartMirroredAsync();
         (Region east, Region west) = rig;
         await west.RunAsync("mirror promote orders");
+
+        // Its steward would seal the new topic at its next look.
+        await west.StopAsync();
         await east.RunAsync("topic delete orders --yes");
         await east.CreateAsync("orders");
 

@@ -22,8 +22,8 @@ public sealed class LinkMutationTests
     /// <summary>The test that must fail, the file, and the code with its replacement. See <see cref="Mutation"/>.</summary>
     private static readonly (string Test, string File, string Code, string Replacement)[] Breaks =
     [
-        (nameof(LinkTests.Frames_of_many_threads_arrive_whole_and_in_order), "Link", "_turn = new(«1»)", "16"),
-        (nameof(LinkTests.Frames_of_many_threads_arrive_whole_and_in_order), "LinkSocket", "_end = «Blocks» ?", "false"),
+        (nameof(LinkTests.A_slow_peer_blocks_no_sender_and_gets_everything_later), "Link", "_turn = new(«1»)", "16"),
+        (nameof(LinkTests.A_blocking_read_waits_on_its_thread_until_the_link_ends), "LinkSocket", "_end = «Blocks» ?", "false"),
         (nameof(LinkTests.A_damaged_frame_ends_the_link_and_does_not_arrive), "Link", "e is IOException or AuthenticationException or InvalidOperationException", "false"),
         (nameof(LinkTests.An_impossible_length_is_refused_before_its_content), "Link", "(uint)length <= bytesMax", "length <= bytesMax"),
         (nameof(LinkTests.A_slow_peer_blocks_no_sender_and_gets_everything_later), "LinkSocket", "= (true, «false»);", "true"),
@@ -57,8 +57,8 @@ public sealed class LinkMutationTests
         long began = Stopwatch.GetTimestamp();
         await RunAsync(copy, mutation: 0, test).WaitAsync(Eventually.Limit);
 
-        // Some broken rules make a test wait for ever.
-        TimeSpan patience = TimeSpan.FromSeconds(1) + (2 * Stopwatch.GetElapsedTime(began));
+        // Some broken rules make a test wait for ever, or until the port ends a handshake after 10 s.
+        var patience = TimeSpan.FromSeconds(Math.Min(8, 1 + (2 * Stopwatch.GetElapsedTime(began).TotalSeconds)));
 
         (await Record.ExceptionAsync(() => RunAsync(copy, number, test).WaitAsync(patience))).ShouldNotBeNull();
     }

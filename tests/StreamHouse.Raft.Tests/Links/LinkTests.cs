@@ -44,7 +44,6 @@ public sealed class LinkTests
                 byte[] frame = await ReadAsync(far);
                 (frame.Length, frame.AsSpan().ContainsAnyExcept(frame[0])).ShouldBe((sizes[counts[frame[0]]++], false));
             }
-            Thread.CurrentThread.Name.ShouldBe("test");
             return true;
         });
         await sending;
@@ -119,6 +118,18 @@ public sealed class LinkTests
         (network.LosesRequests, network.LosesAnswers) = (true, true);
 
         (await Task.WhenAll(ReadAsync(near), ReadAsync(far))).ShouldAllBe(frame => frame.Length == 0);
+    }
+
+    [Fact(Timeout = Limit), Full]
+    public async Task A_blocking_read_waits_on_its_thread_until_the_link_ends()
+    {
+        using LinkRig rig = new(Hasty());
+        (_, Link far) = await rig.OpenAsync(Patient);
+        far.Blocks = true;
+
+        bool hasWaited = await OwnThread.RunAsync("test", () => Task.FromResult(ReadAsync(far).IsCompleted));
+
+        hasWaited.ShouldBeTrue();
     }
 
     [Fact(Timeout = Limit), Full]
