@@ -112,9 +112,10 @@ internal sealed class LeftoverAudit
 
     private void MeasureFirst(SimNode node)
     {
-        if (!_firstStores.ContainsKey(node.World))
+        // A node can serve before it has its copy of the metadata.
+        if (!_firstStores.ContainsKey(node.World) && Census.OfStores(node) is var sizes && sizes.ContainsKey("rows schema_version"))
         {
-            _firstStores[node.World] = Census.OfStores(node);
+            _firstStores[node.World] = sizes;
         }
         if (!_firstMemory.ContainsKey(node))
         {

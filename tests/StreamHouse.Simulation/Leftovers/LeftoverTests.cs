@@ -11,6 +11,10 @@ public sealed class LeftoverTests
     [Long("It takes 15 s of processor time")]
     public void A_cluster_stays_level_for_sixty_days() => SharedRuns.ShouldHold(SixtyDays.OfCluster.Name, 1);
 
+    [Fact]
+    [Full]
+    public void The_first_sizes_come_from_a_node_that_has_its_metadata() => SharedRuns.ShouldHold("mixed", 138001728);
+
     [Theory]
     [InlineData(nameof(EngineBreak.LeakObjects), "objects data has")]
     [InlineData(nameof(EngineBreak.LeakRows), "rows deleted_groups has")]
