@@ -43,6 +43,10 @@ public sealed class MixedScenarioTests
     public void A_leader_that_has_missed_a_topics_deletion_confirms_no_accept() => SharedRuns.ShouldHold("mixed", 122101041);
 
     [Fact]
+    [Full]
+    public void A_redrive_in_a_mirror_delivers_a_scheduled_record_that_the_source_has_trimmed() => SharedRuns.ShouldHold("mixed", 140000183);
+
+    [Fact]
     public void A_reset_takes_a_group_back_in_a_partition_whose_trim_the_source_has_lost() =>
         SharedRuns.ShouldHold(MixedScenario.WithoutQueues.Name, 8090112);
 

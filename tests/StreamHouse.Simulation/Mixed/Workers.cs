@@ -48,7 +48,8 @@ internal sealed class Workers(SimKernel kernel, Ledger ledger, Story story, Queu
         for (int partition = 0; _hasQueue && partition < topic.Partitions; partition++)
         {
             TopicPartition one = new(topic.Id, partition);
-            await site.OrderAsync(broker => broker.Queues.RedriveAsync(Group, one, 0, long.MaxValue, default));
+            long redriven = await site.OrderAsync(broker => broker.Queues.RedriveAsync(Group, one, 0, long.MaxValue, default));
+            Kernel.Trace.Add(Group, $"has redriven {redriven} records of partition {partition} in {site.Name}");
         }
         return Unhandled.FirstOrDefault() is not { } record ? null
             : $"No worker gets {record}{(_rejected.Contains(record) ? " after its redrive" : "")}.";
@@ -128,7 +129,10 @@ internal sealed class Workers(SimKernel kernel, Ledger ledger, Story story, Queu
         Require(record.Outcome != Outcome.Hidden, $"A worker gets {record}, whose transaction is open or aborted.");
         Require(!_confirmed.ContainsKey(record), $"A worker gets {record} in {site.Name} again after a confirmed accept.");
         bool isEarly = record.DueAt - SkewMax > Kernel.World.Clock.GetUtcNow();
-        Require(!isEarly, $"A worker gets {record} in {site.Name} before its time.");
+
+        // A trim expires a waiting record. A mirror may still have it, and a redrive does not wait for its time.
+        bool mayBeRedriven = record.IsTrimmed && !_rejects;
+        Require(!isEarly || mayBeRedriven, $"A worker gets {record} in {site.Name} before its time.");
         IEnumerable<Written> open = Unhandled.Except(_rejected).Where(older => !ledger.IsReplaced(older, [record]));
         Written? skipped = choices.IsOrdered ? ledger.FindSkipped(record, open) : null;
         Require(skipped is null, $"A worker gets {record} in {site.Name}, but {skipped} is not finished.");
