@@ -47,6 +47,10 @@ public sealed class MixedScenarioTests
     public void A_redrive_in_a_mirror_delivers_a_scheduled_record_that_the_source_has_trimmed() => SharedRuns.ShouldHold("mixed", 140000183);
 
     [Fact]
+    [Full]
+    public void After_a_failback_a_group_gets_the_values_that_stray_records_had_replaced() => SharedRuns.ShouldHold("mixed", 141000766);
+
+    [Fact]
     public void A_reset_takes_a_group_back_in_a_partition_whose_trim_the_source_has_lost() =>
         SharedRuns.ShouldHold(MixedScenario.WithoutQueues.Name, 8090112);
 

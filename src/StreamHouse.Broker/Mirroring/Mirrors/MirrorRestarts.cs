@@ -125,11 +125,20 @@ internal sealed class MirrorRestarts(
             return (null, 0, skipping);
         }
         long stray = final.Sum(end => Math.Max(0, end.Value - (others.Contains(end.Key) ? logs[end.Key].LogStartOffset : PromotedAt(end.Key))));
-        List<KeptOffsets> kept = [.. starts.Select((start, p) => new KeptOffsets(p, start, others.Contains(p) ? start : Math.Max(start, PromotedAt(p))))];
+
+        // Compaction may have hidden common records from a group, in favour of stray ones. The source still has them.
+        bool isCompacted = topic.Config.CleanupPolicy.HasFlag(CleanupPolicy.Compact);
+        int[] compacted = [.. final.Keys.Where(p => isCompacted && final[p] > PromotedAt(p)).Except(others).Order()];
+        HashSet<int> rewound = [.. others, .. compacted];
+        List<KeptOffsets> kept =
+            [.. starts.Select((start, p) => new KeptOffsets(p, start, rewound.Contains(p) ? start : Math.Max(start, PromotedAt(p))))];
         string? history = Warnings.Describe(
             "All offsets of these partitions count as stray, and their groups begin at the log start. They can differ from the source below the promotion",
             [.. others.Order().Select(p => $"{p}")]);
-        string[] warnings = [.. Warnings.Split(Warnings.Join([history])), .. await DescribeMovesAsync(topic.Id, kept, Restart.Failback, ct)];
+        string? compaction = Warnings.Describe(
+            "Stray records may have replaced values in these compacted partitions, so their groups go back to the log start instead of the promotion",
+            [.. compacted.Select(p => $"{p}")]);
+        string[] warnings = [.. Warnings.Split(Warnings.Join([history, compaction])), .. await DescribeMovesAsync(topic.Id, kept, Restart.Failback, ct)];
         return (await ReplaceAsync(topic, request, source, kept, prepare, ct), stray, warnings);
 
         long PromotedAt(int partition) => promoted.GetValueOrDefault(partition)?[1] ?? 0;
