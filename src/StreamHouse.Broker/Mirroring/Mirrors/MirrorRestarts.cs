@@ -138,7 +138,8 @@ internal sealed class MirrorRestarts(
         string? compaction = Warnings.Describe(
             "Stray records may have replaced values in these compacted partitions, so their groups go back to the log start instead of the promotion",
             [.. compacted.Select(p => $"{p}")]);
-        string[] warnings = [.. Warnings.Split(Warnings.Join([history, compaction])), .. await DescribeMovesAsync(topic.Id, kept, Restart.Failback, ct)];
+        string[] warnings =
+            [.. Warnings.Split(Warnings.Join([history, compaction])), .. await DescribeMovesAsync(topic.Id, kept, Restart.Failback, ct)];
         return (await ReplaceAsync(topic, request, source, kept, prepare, ct), stray, warnings);
 
         long PromotedAt(int partition) => promoted.GetValueOrDefault(partition)?[1] ?? 0;
