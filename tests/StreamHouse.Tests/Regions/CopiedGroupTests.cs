@@ -5,6 +5,7 @@ using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Queues;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Storage.Metadata;
 using StreamHouse.Tests.Queues;
 
 namespace StreamHouse.Tests.Regions;
@@ -276,6 +277,32 @@ public sealed class CopiedGroupTests : MirrorRig
         await UntilOffsetAsync("moved", 3);
         (back.Branch is not null, await OffsetAsync("local")).ShouldBe((hasBranch, kept));
         back.Mirror.Warnings.Select(w => w[^warning!.Length..]).ShouldBe(warning is null ? [] : [warning]);
+    }
+
+    [Theory]
+    [InlineData("delete", 0, 2)]
+    [InlineData("compact", 0, 0)]
+    [InlineData("delete", 2, 2)]
+    [InlineData("delete", 3, 0)]
+    public async Task Failback_takes_groups_to_the_log_start_if_stray_records_may_have_replaced_values(string policy, long compacted, long kept)
+    {
+        await Rig.Broker.TopicAdmin.CreateAsync("t", 1, Durability.Object, TopicConfig.Default, Ct);
+        foreach (string value in (string[])["v", "v", "stray"])
+        {
+            await Rig.AppendAsync(Topic, value);
+        }
+        await CommitAsync("local", 3);
+        await Rig.Broker.TopicAdmin.ChangeConfigAsync(Topic.Id, [new("cleanup.policy", TopicConfigOperation.Set, policy)], Ct);
+        await ((SqlMetadataStore)Rig.Store).Executor.WriteAsync(
+            sql => sql.Execute("UPDATE partition_leases SET compacted_offset = @offset", ("@offset", compacted)), Ct);
+        await ClaimAsync();
+        Set((TopicConfig.SealedName, "false"), (LinkFacts.MirrorOf, $"{Topic.Id}"), (LinkFacts.PromotedOffsets, "0:2:-1"));
+        Show(0, 4);
+
+        MirrorRestart back = await Mirrors.FailBackAsync(new MirrorRequest("east") { Topic = "t" }, _ => Task.CompletedTask, Ct);
+
+        (await OffsetAsync("local")).ShouldBe(kept);
+        back.Mirror.Warnings[^1].ShouldEndWith(kept == 0 ? "they go back: local." : "they go back to the offset of the promotion: local.");
     }
 
     [Fact]

@@ -32,6 +32,7 @@ internal sealed class MirrorRestarts(
     {
         Reset,
         Failback,
+        FailbackToStart,
         InPlace,
     }
 
@@ -125,10 +126,7 @@ internal sealed class MirrorRestarts(
             return (null, 0, skipping);
         }
         long stray = final.Sum(end => Math.Max(0, end.Value - (others.Contains(end.Key) ? logs[end.Key].LogStartOffset : PromotedAt(end.Key))));
-
-        // Compaction may have hidden common records from a group, in favour of stray ones. The source still has them.
-        bool isCompacted = topic.Config.CleanupPolicy.HasFlag(CleanupPolicy.Compact);
-        int[] compacted = [.. final.Keys.Where(p => isCompacted && final[p] > PromotedAt(p)).Except(others).Order()];
+        List<int> compacted = await FindCompactedAsync(topic, final.Keys.Where(p => final[p] > PromotedAt(p)).Except(others), PromotedAt, ct);
         HashSet<int> rewound = [.. others, .. compacted];
         List<KeptOffsets> kept =
             [.. starts.Select((start, p) => new KeptOffsets(p, start, rewound.Contains(p) ? start : Math.Max(start, PromotedAt(p))))];
@@ -136,13 +134,33 @@ internal sealed class MirrorRestarts(
             "All offsets of these partitions count as stray, and their groups begin at the log start. They can differ from the source below the promotion",
             [.. others.Order().Select(p => $"{p}")]);
         string? compaction = Warnings.Describe(
-            "Stray records may have replaced values in these compacted partitions, so their groups go back to the log start instead of the promotion",
+            "Stray records may have replaced values in these compacted partitions, so their groups begin at the log start",
             [.. compacted.Select(p => $"{p}")]);
-        string[] warnings =
-            [.. Warnings.Split(Warnings.Join([history, compaction])), .. await DescribeMovesAsync(topic.Id, kept, Restart.Failback, ct)];
+        string[] moves = await DescribeMovesAsync(topic.Id, kept, rewound.Count > 0 ? Restart.FailbackToStart : Restart.Failback, ct);
+        string[] warnings = [.. Warnings.Split(Warnings.Join([history, compaction])), .. moves];
         return (await ReplaceAsync(topic, request, source, kept, prepare, ct), stray, warnings);
 
         long PromotedAt(int partition) => promoted.GetValueOrDefault(partition)?[1] ?? 0;
+    }
+
+    // Compaction may have hidden common records from a group, in favour of stray ones. It may have been switched off since.
+    private async Task<List<int>> FindCompactedAsync(
+        TopicDescription topic, IEnumerable<int> stray, Func<int, long> promotedAt, CancellationToken ct)
+    {
+        if (topic.Config.CleanupPolicy.HasFlag(CleanupPolicy.Compact))
+        {
+            return [.. stray.Order()];
+        }
+        List<int> compacted = [];
+        foreach (int partition in stray.Order())
+        {
+            CompactionState? state = await services.Metadata.ReadCompactionStateAsync(new(topic.Id, partition), stableOffset: 0, lagMs: 0, ct);
+            if (state is not null && state.CompactedOffset > Math.Max(state.LogStartOffset, promotedAt(partition)))
+            {
+                compacted.Add(partition);
+            }
+        }
+        return compacted;
     }
 
     // Names the groups whose offsets lie outside the kept ranges.
@@ -154,7 +172,8 @@ internal sealed class MirrorRestarts(
             .ToLookup(o => dropsAll || o.Offset > (kept.ElementAtOrDefault(o.Partition.Partition)?.Max ?? -1));
         string back = dropsAll ? "A server has an older version. Unless the source has offsets for them, these groups have none"
             : restart == Restart.Reset ? "The source has another history. Unless it has offsets for them, these groups begin at its log start"
-            : "The source lacks records that these groups have read. Unless it has offsets for them, they go back to the offset of the promotion";
+            : "The source lacks records that these groups have read. Unless it has offsets for them, they go back"
+                + (restart == Restart.FailbackToStart ? "" : " to the offset of the promotion");
         string ahead = "The source has deleted records that these groups have not read. "
             + (restart == Restart.Reset ? "They go on at its log start" : "Unless it has offsets for them, they go on at its log start");
         IEnumerable<CommittedOffset> skipping = byMove[false]
