@@ -1,15 +1,16 @@
 #!/usr/bin/env bash
-# Measures one server, and prints a table. That takes about ten minutes on a quiet machine, and needs gcc and Python.
-#   ./bench.sh [--against CHECKOUT...] [--only GROUP,...] [ROUNDS]
+# Measures one server with TLS and logins, and prints a table. That takes about ten minutes on a quiet machine. It needs gcc, libssl-dev and Python.
+#   ./bench.sh [--against CHECKOUT...] [--only GROUP,...] [--cluster] [--plain] [ROUNDS]
 #   ./bench.sh --only PART [ROUNDS]
 # ROUNDS are 3 by default. --against measures the servers of other checkouts in turn with this one, and compares each row with the best of them.
 # Each checkout needs 4 GB of disk. BENCH_REPORT names a file that gets the table so far after each round. The first three groups run by default.
+# --cluster runs the first four groups on three nodes. --plain turns off TLS and logins, which only the first five groups have.
 #   throughput writing and reading, with the requests of Java's client
 #   latency    one record at a time, and steady rates
 #   dotnet     StreamHouse's client
 #   coordinating  transactions, offsets and the creation of partitions
+#   agent      the processor time and the GETs that a GB costs an agent of a fleet
 #   idle       idle consumers, many connections, and the metadata of many partitions
-#   tls        one record at a time with TLS
 #   confluent  StreamHouse's client beside Confluent.Kafka
 #   tail       a producer's p99 beside background work; needs kcat
 #   growth     the cost of ten times the partitions, connections, groups and objects
@@ -45,11 +46,13 @@
 #   registry   look-ups of schemas, the checks of produced records, and the memory of 100,000 versions; needs wrk
 set -euo pipefail
 cd "$(dirname "$0")"
-rounds=3 others=() only=
+rounds=3 others=() only= site=server security=secure
 usage() { sed -n '2,/^set /s/^# //p' "$0" >&2; exit 2; }
 while [ $# -gt 0 ]; do
   case $1 in
     --only) only=${2:-}; [ -n "$only" ] || usage; shift ;;
+    --cluster) site=cluster ;;
+    --plain) security=plain ;;
     --against) [ -x "${2:-}/build.sh" ] || usage; others+=("$2"); shift ;;
     [1-9] | [1-9][0-9]) rounds=$1 ;;
     *) [ ${#others[@]} -gt 0 ] && [ -x "$1/build.sh" ] || usage; others+=("$1") ;;
@@ -61,9 +64,9 @@ case $only in
   fleet | api | requests | merging | compaction | scaling | puts | telemetry | rights | zones | txn | cluster | console | search) ;;
   balance | quorum | everyday | checkpoints | backups | cold | regions | split | queues | outbox | registry | raft) ;;
   *)
-    [[ $only, =~ ^(,|((throughput|latency|dotnet|coordinating|idle|tls|confluent|tail|growth|disk|bucket|bare),)+)$ ]] || usage
-    exec bench/against.sh "$rounds" "$only" "${others[@]}" ;;
+    [[ $only, =~ ^(,|((throughput|latency|dotnet|coordinating|agent|idle|confluent|tail|growth|disk|bucket|bare),)+)$ ]] || usage
+    exec bench/against.sh "$rounds" "$only" "$site" "$security" "${others[@]}" ;;
 esac
-[ ${#others[@]} = 0 ] || usage
+[ ${#others[@]} = 0 ] && [ "$site $security" = "server secure" ] || usage
 [ "$only" != raft ] || exec bench/raft.sh "$rounds"
 exec bench/run.sh "$rounds" "$only"

@@ -7,7 +7,7 @@ nodes=(node-1 node-2 node-3) seconds=${BENCH_SECONDS:-3}
 # The starts are measured before the peers run, and the idle leader before the rounds, which leave work behind.
 prepare_cluster() {
   hash etcd h2load gcc || { echo "Install it:  sudo apt-get install --no-install-recommends etcd-server nghttp2-client gcc" >&2; exit 1; }
-  gcc -O2 bench/kafka/connections.c -o "$work/connections"
+  build_load kload
   start_stores
   choose_ports "${nodes[@]}"
   local n

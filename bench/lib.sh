@@ -12,6 +12,9 @@ cleanup() {
 }
 trap cleanup EXIT
 
+# build_load kload|qload: compiles that client into $work.
+build_load() { gcc -O2 -march=native "bench/kafka/$1.c" -o "$work/$1" -lssl -lcrypto; }
+
 # --- Processes
 
 # spawn NAME COMMAND...: starts a process that writes to $work/NAME.log.
@@ -91,10 +94,11 @@ start_node() {
 # start_postgres SETTING...: prints the database's URL. PostgreSQL runs as another user.
 start_postgres() { chmod 755 "$work"; eng/postgres.sh start "$work/postgres" "$(eng/free-port.sh)" "$@"; }
 
+# start_s3 [PEM]: with a file that has a key and its certificate, the server talks HTTPS.
 start_s3() {
   local variables
   # In two steps, so that a failure ends the script. Otherwise the servers would turn to Amazon S3.
-  variables=$(eng/s3-server.sh start "$work/s3" "$(eng/free-port.sh)")
+  variables=$(eng/s3-server.sh start "$work/s3" "$(eng/free-port.sh)" "$@")
   export $variables
 }
 
@@ -102,7 +106,7 @@ start_stores() {
   eng/test-tools.sh >&2
   DATABASE_URL=$(start_postgres shared_preload_libraries=pg_stat_statements)
   export DATABASE_URL STREAMHOUSE_BUCKET=bench
-  start_s3
+  start_s3 "$@"
 }
 
 # start_proxy slow-store|slow-reads: puts a proxy of bench/fleet before the S3 server. The servers that start later use it.
@@ -192,7 +196,7 @@ etcd_url() { echo "http://127.0.0.1:${ports[etcd-client-$1]}"; }
 etcd_status() { curl -fsS "$(etcd_url "$1")/v3/maintenance/status" --data '{}' | jq -r "$2"; }
 
 # The cluster and etcd both get 256 requests in flight.
-run_commits() { "$work/connections" commit "$(address node-1 kafka | sed 's/.*://')" bench 256 "$1" | field commitsPerSecond; }
+run_commits() { "$work/kload" commit "$(address node-1 kafka | sed 's/.*://')" bench groups=256 "duration=$1" | field commitsPerSecond; }
 
 # h2load does not read the status of gRPC. The revision counts the puts that have succeeded.
 measure_puts() {

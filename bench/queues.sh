@@ -8,7 +8,7 @@ queues=0
 
 prepare_queues() {
   local name
-  for name in kload qload; do gcc -O2 -march=native "bench/kafka/$name.c" -o "$work/$name"; done
+  for name in kload qload; do build_load "$name"; done
   [ ${#rivals[@]} = 0 ] || gcc -O2 bench/peers/queues.c -o "$work/peer" -lnats -lrabbitmq -lpthread
   unset DATABASE_URL STREAMHOUSE_BUCKET
   trap 'crash "${!pids[@]}"; cleanup' EXIT

@@ -38,7 +38,7 @@ prepare_quorum() {
   done
   ! wants 'rate|one|kills|commits' || hash nats-server etcd h2load || { sed -n '2s/^# //p' bench/quorum.sh >&2; exit 1; }
   prepare_kafka
-  gcc -O2 -march=native bench/kafka/kload.c -o "$work/kload"
+  build_load kload
   unset DATABASE_URL STREAMHOUSE_BUCKET
   trap 'crash "${!pids[@]}"; cleanup' EXIT
   choose_ports {nats,route}-{1,2,3} {node,kafka-node}-{1,2,3,4}

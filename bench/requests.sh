@@ -4,7 +4,7 @@
 cost_seconds=8
 
 prepare_requests() {
-  gcc -O2 -march=native bench/kafka/kload.c -o "$work/kload"
+  build_load kload
   start single --data-dir "$work/single"
   start_stores
   # Without a limit, the local S3 server would get many times the PUTs that Amazon S3 can take in a row.

@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
 # A real S3 server for tests: a Ceph RADOS Gateway with an in-memory store, on loopback.
 #   eng/s3-server.sh start DIR PORT   starts it and prints the environment variables for its clients. It has no buckets yet
+#   eng/s3-server.sh start DIR PORT PEM   the same with HTTPS. The file has the key and the certificate
 #   eng/s3-server.sh collect DIR      frees the memory of large objects that were deleted
 #   eng/s3-server.sh stop DIR         stops its processes and deletes DIR
 # Needs Debian's packages ceph-mon, ceph-osd, ceph-common and radosgw. Installs them if it runs as root.
 set -euo pipefail
 . "$(dirname "$0")/harness.sh"
 
-usage() { sed -n '2,6p' "$0" >&2; exit 2; }
+usage() { sed -n '2,7p' "$0" >&2; exit 2; }
 [ $# -ge 2 ] || usage
 command=$1
 dir=$2
@@ -67,7 +68,7 @@ osd crush chooseleaf type = 0
 mon allow pool size one = true
 mon warn on pool no redundancy = false
 mon max pg per osd = 1000
-rgw frontends = beast endpoint=127.0.0.1:$port tcp_nodelay=1
+rgw frontends = beast ${pem:+ssl_}endpoint=127.0.0.1:$port ${pem:+ssl_certificate=$pem} tcp_nodelay=1
 rgw data = $dir/rgw
 rgw thread pool size = 32
 rgw enable usage log = false
@@ -97,7 +98,8 @@ start() {
     mkdir -p "$dir"/{mon,osd,run,log,rgw}
     dir=$(cd "$dir" && pwd)
     if launch >"$dir/log/start.log" 2>&1; then
-      printf 'AWS_ENDPOINT_URL=http://127.0.0.1:%s\nAWS_ACCESS_KEY_ID=TESTKEY\nAWS_SECRET_ACCESS_KEY=TESTSECRET\nAWS_ALLOW_HTTP=true\n' "$port"
+      printf 'AWS_ENDPOINT_URL=%s\nAWS_ACCESS_KEY_ID=TESTKEY\nAWS_SECRET_ACCESS_KEY=TESTSECRET\nAWS_ALLOW_HTTP=true\n' \
+        "http${pem:+s}://127.0.0.1:$port"
       return
     fi
     tail -5 "$dir/log/start.log" >&2 || true
@@ -148,8 +150,8 @@ stop() {
 
 case $command in
   start)
-    [ $# = 3 ] || usage
-    port=$3
+    [ $# = 3 ] || [ $# = 4 ] || usage
+    port=$3 pem=${4:-}
     start
     ;;
   collect) radosgw-admin -c "$dir/ceph.conf" --admin-socket "" gc process --include-all ;;

@@ -4,8 +4,9 @@ import os
 import tempfile
 from pathlib import Path
 
-from programs import Rows, serve, serve_floor
+from programs import Rows, serve_floor
 from server import SHAPES, kload, own_topic, warm_up
+from sites import serve
 
 VERBS = ("produce", "fetch")
 

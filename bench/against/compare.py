@@ -9,15 +9,14 @@ from pathlib import Path
 
 from programs import Rows
 from ratios import Results, table
-from workloads import DEFAULT_GROUPS, GROUPS, measure, measure_peers
+from workloads import DEFAULT_GROUPS, GROUPS, SITES, measure, measure_peers
 
 
 def run_in_turn(results: list[Results], work: list[Rows]) -> None:
     """Measures each row on all sides before the next one, because the speed of a machine drifts."""
     for rows in zip(*work, strict=True):
         for side, (row, figure) in zip(results, rows, strict=True):
-            if figure is not None:
-                side.setdefault(row, []).append(figure)
+            side.setdefault(row, []).append(figure)
 
 
 def name_of(checkout: Path) -> str:
@@ -29,6 +28,8 @@ def main() -> None:
     parser.add_argument("--tools", type=Path, required=True)
     parser.add_argument("--rounds", type=int, required=True)
     parser.add_argument("--only", default="")
+    parser.add_argument("--site", choices=SITES, required=True)
+    parser.add_argument("--security", choices=("secure", "plain"), required=True)
     parser.add_argument("checkouts", type=lambda path: Path(path).resolve(), nargs="+")
     options = parser.parse_args()
     groups: list[str] = options.only.split(",") if options.only else DEFAULT_GROUPS
@@ -40,15 +41,18 @@ def main() -> None:
     names = [name_of(checkout) for checkout in options.checkouts]
     sides: list[Results] = [{} for _ in names]
     peers: Results = {}
+    is_secure = options.security == "secure"
     for done in range(options.rounds):
         print(f"round {done + 1} of {options.rounds}", file=sys.stderr)
         order = -1 if done % 2 else 1
-        run_in_turn(sides[::order], [measure(options.tools, checkout, groups) for checkout in options.checkouts[::order]])
+        work = [measure(options.tools, checkout, groups, options.site, is_secure) for checkout in options.checkouts[::order]]
+        run_in_turn(sides[::order], work)
         run_in_turn([peers], [measure_peers(options.tools, options.checkouts[-1], groups)])
         if report := os.environ.get("BENCH_REPORT"):
             Path(report).write_text(table(names, sides, peers))
     model = Path("/proc/cpuinfo").read_text().partition("model name")[2].partition(":")[2].partition("\n")[0].strip()
-    print(f"Machine: {model}, {os.cpu_count()} cores, shared by clients and server\n")
+    print(f"Machine: {model}, {os.cpu_count()} cores, shared by clients and servers")
+    print(f"Site: {options.site}, {'with' if is_secure else 'without'} TLS and logins\n")
     print(table(names, sides, peers))
 
 

@@ -9,7 +9,8 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
 
-from programs import API_VERSIONS, Rows, Server, ask, serve
+from programs import API_VERSIONS, Rows, Server, ask
+from sites import serve
 
 OFFSET_COMMIT = 8
 HURRIED = ("Compaction:Interval=200ms", "Lifecycle:RetentionInterval=200ms", "Merging:Interval=1h", "Merging:ObjectsMax=100")

@@ -2,22 +2,25 @@
 
 import json
 import os
-import shutil
+import re
 import socket
+import ssl
 import struct
 import subprocess
 import tempfile
 import time
+from base64 import b64encode
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
+from urllib.request import HTTPSHandler, ProxyHandler, Request, build_opener
 
-# The figure is None if a release lacks the feature.
-Rows = Iterator[tuple[str, float | None]]
+Rows = Iterator[tuple[str, float]]
 
 TIMEOUT_SECONDS = 180
 API_VERSIONS = 18
+STORE_READS = re.compile(r'^streamhouse_object_store_duration_seconds_count.*"read".*} (\S+)', re.MULTILINE)
 
 
 def figures(*command: object) -> dict[str, float]:
@@ -44,17 +47,29 @@ def ask(link: socket.socket, api: int, version: int, body: bytes = b"") -> bytes
 
 @dataclass
 class Broker:
-    """A process that serves Kafka's protocol. `tools` is the folder with the compiled programs of bench/kafka."""
+    """The processes that serve Kafka's protocol together. `tools` is the folder with the compiled programs of bench/kafka."""
 
     tools: Path
-    pid: int
+    pids: list[int]
     kafka: str
+    is_secure: bool
+
+    @property
+    def password(self) -> str:
+        return (self.tools / "password").read_text()
 
     @property
     def port(self) -> str:
         return self.kafka.rpartition(":")[2]
 
+    def kload(self, verb: str, topic: str, settings: str) -> dict[str, float]:
+        login = [f"KLOAD_PASSWORD={self.password}"] if self.is_secure else []
+        return figures("env", *login, self.tools / "kload", verb, self.port, topic, f"replicas={len(self.pids)}", *settings.split())
+
     def load(self, mode: str, topic: str, count: int, size: int, width: int, *settings: str) -> float:
+        if self.is_secure:
+            settings += ("security.protocol=sasl_ssl", f"ssl.ca.location={self.tools}/authority.pem")
+            settings += ("sasl.mechanisms=SCRAM-SHA-256", "sasl.username=admin", f"sasl.password={self.password}")
         return figures(self.tools / "load", mode, topic, count, size, width, f"bootstrap.servers={self.kafka}", *settings)["perSecond"]
 
     def client(self, mode: str, *arguments: object) -> dict[str, float]:
@@ -65,17 +80,18 @@ class Broker:
 
     def processor_seconds(self) -> float:
         # This is the clock that clock_getcpuclockid returns. /proc counts only hundredths of a second.
-        return time.clock_gettime((~self.pid << 3) | 2)
+        return sum(time.clock_gettime((~pid << 3) | 2) for pid in self.pids)
 
     def mebibytes(self, name: str) -> float:
-        return int(Path(f"/proc/{self.pid}/status").read_text().split(f"{name}:")[1].split()[0]) / 1024
+        """Of the largest process."""
+        return max(int(Path(f"/proc/{pid}/status").read_text().split(f"{name}:")[1].split()[0]) for pid in self.pids) / 1024
 
     def settle(self) -> None:
         """Waits until the uploads and the compiler are quiet, but at most five seconds."""
         for _ in range(60):
             before = self.processor_seconds()
             time.sleep(0.08)
-            if self.processor_seconds() - before < 0.008:
+            if self.processor_seconds() - before < 0.008 * len(self.pids):
                 return
 
 
@@ -83,44 +99,28 @@ class Broker:
 class Server(Broker):
     checkout: Path
     grpc: str
+    http: str
 
     def streamctl(self, *arguments: object) -> dict[str, float]:
+        if self.is_secure:
+            arguments += ("--tls-ca", self.tools / "authority.pem", "--user", "admin", "--password-file", self.tools / "password")
         return figures(self.checkout / "artifacts/streamctl", *arguments, "--addr", self.grpc, "--output", "json")
 
     def create(self, topic: str, partitions: int) -> str:
         self.load("create", topic, 1, 1, partitions)
         return topic
 
-    def offers(self, api: int) -> bool:
-        """Asks with version 0 of ApiVersions. The first release has no transactions."""
-        with self.connect() as link:
-            return any(key == api for key, _, _ in struct.iter_unpack(">hhh", ask(link, API_VERSIONS, 0)[10:]))
+    def store_reads(self) -> float:
+        login = {"Authorization": f"Basic {b64encode(f'admin:{self.password}'.encode()).decode()}"} if self.is_secure else {}
+        opener = build_opener(ProxyHandler({}), HTTPSHandler(context=ssl.create_default_context(cafile=self.tools / "authority.pem")))
+        with opener.open(Request(f"{self.http}/metrics", headers=login), timeout=TIMEOUT_SECONDS) as answer:
+            counts = STORE_READS.findall(answer.read().decode())
+        if not counts:
+            raise SystemExit("The server's metrics do not count its reads of the store.")
+        return sum(map(float, counts))
 
     def connect(self) -> socket.socket:
         return socket.create_connection(("127.0.0.1", int(self.port)), TIMEOUT_SECONDS)
-
-
-@contextmanager
-def serve(tools: Path, checkout: Path, *settings: str) -> Iterator[Server]:
-    """Runs the server of a checkout on an empty folder."""
-    data = Path(tempfile.mkdtemp(dir=tools))
-    output = data.with_suffix(".log")
-    command = [str(checkout / "artifacts/streamhouse"), "--data-dir", str(data), "--log-level", "warning"]
-    command += ["--grpc-port", "0", "--http-port", "0", "--kafka-port", "0", *(f"--set={setting}" for setting in settings)]
-    with output.open("w") as log, subprocess.Popen(command, stdout=log, stderr=log) as process:
-        try:
-            while not (data / "endpoints.json").exists():
-                if process.poll() is not None:
-                    raise SystemExit(f"The server of {checkout} did not start:\n{output.read_text()}")
-                time.sleep(0.02)
-            endpoints = json.loads((data / "endpoints.json").read_text())
-            yield Server(tools, process.pid, endpoints["kafka"], checkout, endpoints["grpc"])
-        finally:
-            process.kill()
-            process.wait()
-            shutil.rmtree(data, ignore_errors=True)
-            # The next server must not wait for the disk to free these files.
-            os.sync()
 
 
 @contextmanager
@@ -129,6 +129,6 @@ def serve_floor(tools: Path, program: str, *arguments: str) -> Iterator[Broker]:
     with subprocess.Popen([tools / program, *arguments], stdout=subprocess.PIPE, text=True) as process:
         try:
             assert process.stdout is not None
-            yield Broker(tools, process.pid, process.stdout.readline().strip())
+            yield Broker(tools, [process.pid], process.stdout.readline().strip(), is_secure=False)
         finally:
             process.kill()

@@ -1,4 +1,4 @@
-"""The rows of one server that run by default: kload.c as Java's clients, and our own .NET client. Each is followed by the server's cost."""
+"""The rows that run by default: kload.c as Java's clients, and our own .NET client. Each is followed by the server's cost."""
 
 import json
 import random
@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from uuid import uuid4
 
-from programs import Broker, Rows, Server, figures
+from programs import Broker, Rows, Server
 
 # The name of each shape of records, and its settings for kload.
 SHAPES = [
@@ -29,7 +29,7 @@ def kload(server: Broker, verb: str, topic: str, settings: str) -> dict[str, flo
     """Adds the server's processor time to the figures. It counts until the server is quiet, so it includes the last upload."""
     server.settle()
     before = server.processor_seconds()
-    found = figures(server.tools / "kload", verb, server.port, topic, *settings.split())
+    found = server.kload(verb, topic, settings)
     server.settle()
     return found | {"processor": server.processor_seconds() - before}
 

@@ -7,37 +7,44 @@ from uuid import uuid4
 
 from bare import bare
 from disturbances import growth, tail
-from programs import Broker, Rows, Server, figures, serve, serve_floor
+from fleet import agent
+from programs import Broker, Rows, Server, figures, serve_floor
 from server import dotnet, latency, throughput, warm_up
+from sites import serve, serve_cluster
 
 LARGE_BATCHES = ("linger.ms=5",)
 # By default the consumer pauses for a second whenever its queue is full, and for half a second at the end of a partition.
 READING = ("queued.min.messages=10000000", "queued.max.messages.kbytes=2000000", "fetch.wait.max.ms=10")
-TLS = ("security.protocol=ssl", "enable.ssl.certificate.verification=false")
-END_TXN = 26
+TRANSACTIONS = 400
+IDLE_SECONDS = 5
 
 
 def produce(server: Server, topic: str, count: int, size: int, partitions: int, *settings: str) -> float:
     return server.load("produce", server.create(topic, partitions), count, size, partitions, *settings)
 
 
-def one_at_a_time(server: Server, work: Callable[[], float], count: int) -> tuple[float, float]:
-    """Returns the result of the work, and the server's processor time for each request in microseconds."""
-    before = server.processor_seconds()
-    return work(), (server.processor_seconds() - before) * 1e6 / count
-
-
 def coordinating(server: Server) -> Rows:
     topic = server.create("coordinated", 4)
-    rate = server.load("transact", topic, 200, 100, 4, "transactional.id=bench", "linger.ms=0") if server.offers(END_TXN) else None
+    transact = ("transact", topic, TRANSACTIONS, 100, 4, "transactional.id=bench", "linger.ms=0")
+    server.load(*transact)
+    server.settle()
+    before = server.processor_seconds()
+    rate = server.load(*transact)
+    seconds = server.processor_seconds() - before
     yield "transactions over 4 partitions, commits/s", rate
-    yield "offsets of 8 groups, commits/s", server.connections("commit", topic, 8, 1)["commitsPerSecond"]
+    yield "such a transaction, processor ms", seconds * 1000 / TRANSACTIONS
+    server.kload("commit", topic, "duration=3")
+    yield "offsets of 8 groups, commits/s", server.kload("commit", topic, "duration=3")["commitsPerSecond"]
     seconds = 1 / server.load("create", "wide", 1, 1, 1000)
     yield "1,000 partitions created and written, s", seconds + 1000 / server.load("produce", "wide", 1000, 100, 1000, "linger.ms=0")
+    time.sleep(IDLE_SECONDS)
+    before = server.processor_seconds()
+    time.sleep(IDLE_SECONDS)
+    yield "those partitions when idle, % of a core", (server.processor_seconds() - before) * 100 / IDLE_SECONDS
 
 
 def idle_consumers(broker: Broker, topic: str) -> float:
-    return broker.connections("idle", topic, 1000, 2, broker.pid)["corePercent"]
+    return broker.connections("idle", topic, 1000, 2, broker.pids[0])["corePercent"]
 
 
 def idle(tools: Path, checkout: Path) -> Rows:
@@ -45,19 +52,9 @@ def idle(tools: Path, checkout: Path) -> Rows:
     with serve(tools, checkout, "ConnectionsMax=100") as server:
         idle_consumers(server, server.create("idle", 1))
         yield "1,000 idle consumers, % of a core", idle_consumers(server, "idle")
-        yield "10,000 connections, resident memory, MiB", server.connections("open", 10_000, server.pid)["mib"]
+        yield "10,000 connections, resident memory, MiB", server.connections("open", 10_000, server.pids[0])["mib"]
         server.create("wide", 10_000)
         yield "metadata of 10,000 partitions, p50, ms", server.connections("metadata", 21)["p50"]
-
-
-def tls(tools: Path, checkout: Path) -> Rows:
-    with serve(tools, checkout, f"Kafka:TlsCertificatePath={tools}/certificate.pem", f"Kafka:TlsKeyPath={tools}/key.pem") as server:
-        server.load("create", "secret", 1, 1, 1, *TLS)
-        server.load("waiting", "secret", 5000, 100, 1, "linger.ms=0", *TLS)
-        server.settle()
-        rate, processor = one_at_a_time(server, lambda: server.load("waiting", "secret", 2000, 100, 1, "linger.ms=0", *TLS), 2000)
-    yield "TLS: one at a time, records/s", rate
-    yield "TLS: processor time of that request, µs", processor
 
 
 def disk(tools: Path, checkout: Path) -> Rows:
@@ -82,26 +79,29 @@ def bucket(tools: Path, checkout: Path) -> Rows:
 
 
 SHARING_A_SERVER: dict[str, Callable[[Server], Rows]] = {group.__name__: group for group in (throughput, latency, dotnet, coordinating)}
-ON_THEIR_OWN = {group.__name__: group for group in (idle, tls, tail, growth, disk, bucket, bare)}
-GROUPS = [*SHARING_A_SERVER, *ON_THEIR_OWN, "confluent"]
+ON_THEIR_OWN = {group.__name__: group for group in (idle, tail, growth, disk, bucket, bare)}
+GROUPS = [*SHARING_A_SERVER, "agent", *ON_THEIR_OWN, "confluent"]
+SITES = {"server": serve, "cluster": serve_cluster}
 DEFAULT_GROUPS = ["throughput", "latency", "dotnet"]
 
 
-def measure(tools: Path, checkout: Path, groups: list[str]) -> Rows:
+def measure(tools: Path, checkout: Path, groups: list[str], site: str, is_secure: bool) -> Rows:
     if SHARING_A_SERVER.keys() & groups:
-        yield from measure_one_server(tools, checkout, groups)
+        with SITES[site](tools, checkout, is_secure=is_secure) as server:
+            yield from measure_site(server, groups)
+    if "agent" in groups:
+        yield from agent(tools, checkout, is_secure)
     for name, group in ON_THEIR_OWN.items():
         yield from group(tools, checkout) if name in groups else ()
 
 
-def measure_one_server(tools: Path, checkout: Path, groups: list[str]) -> Rows:
-    with serve(tools, checkout) as server:
-        warm_up(server)
-        for name, group in SHARING_A_SERVER.items():
-            for row in group(server) if name in groups else ():
-                server.settle()
-                yield row
-        yield "peak memory of the server over all of the above, MiB", server.mebibytes("VmHWM")
+def measure_site(server: Server, groups: list[str]) -> Rows:
+    warm_up(server)
+    for name, group in SHARING_A_SERVER.items():
+        for row in group(server) if name in groups else ():
+            server.settle()
+            yield row
+    yield "peak memory of a server over all of the above, MiB", server.mebibytes("VmHWM")
 
 
 def measure_peers(tools: Path, checkout: Path, groups: list[str]) -> Rows:

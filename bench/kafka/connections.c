@@ -3,7 +3,6 @@
  *   connections idle PORT TOPIC COUNT SECONDS PID    COUNT consumers at the end of an empty topic. Each always has a fetch in flight that waits up to
  *                                                    500 ms, librdkafka's default. Prints the server's share of a core
  *   connections metadata PORT COUNT                  COUNT requests, one after the other, for the metadata of all topics
- *   connections commit PORT TOPIC COUNT SECONDS      COUNT groups each keep one offset commit in flight, at their coordinators on this machine
  * PID is the server's process id. */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -22,8 +21,6 @@
 #define WAIT_MS 500
 #define FETCH 1
 #define METADATA 3
-#define OFFSET_COMMIT 8
-#define FIND_COORDINATOR 10
 #define API_VERSIONS 18
 
 typedef struct {
@@ -240,74 +237,6 @@ static void metadata(int port, int count)
     printf("{\"answerBytes\": %zu, \"first\": %.2f, \"p50\": %.2f, \"max\": %.2f}\n", length, first, times[count / 2], times[count - 1]);
 }
 
-static request_t offset_commit(const char *group, const char *topic, long offset)
-{
-    request_t request = begin(OFFSET_COMMIT, 2);
-    put_text(&request, group);
-    put(&request, (uint64_t)-1, 4); /* generation */
-    put_text(&request, "");         /* member */
-    put(&request, (uint64_t)-1, 8); /* retention */
-    put(&request, 1, 4);            /* topics */
-    put_text(&request, topic);
-    put(&request, 1, 4);            /* partitions */
-    put(&request, 0, 4);
-    put(&request, (uint64_t)offset, 8);
-    put_text(&request, "");         /* metadata */
-    end(&request);
-    return request;
-}
-
-static int dial_coordinator(int seed, const char *group, unsigned char **answer, size_t *room)
-{
-    request_t request = begin(FIND_COORDINATOR, 0);
-    put_text(&request, group);
-    end(&request);
-    /* A new cluster has no coordinators yet. */
-    for (int tries = 0; tries < 100; tries++, usleep(100000)) {
-        transmit(seed, &request);
-        size_t length = answer_of(seed, answer, room);
-        if (!(*answer)[4] && !(*answer)[5])
-            return dial((*answer)[length - 2] << 8 | (*answer)[length - 1]);
-    }
-    die("find the coordinator");
-    return -1;
-}
-
-static void commit(int port, const char *topic, int count, int duration)
-{
-    struct committer { int socket_; char group[24]; } *all = calloc((size_t)count, sizeof *all);
-    int polling = epoll_create1(0), seed = dial(port);
-    unsigned char *answer = NULL;
-    size_t room = 0;
-    long commits = 0;
-    for (int i = 0; i < count; i++) {
-        struct epoll_event event = {.events = EPOLLIN, .data.ptr = &all[i]};
-        snprintf(all[i].group, sizeof all[i].group, "group-%d", i);
-        all[i].socket_ = dial_coordinator(seed, all[i].group, &answer, &room);
-        if (epoll_ctl(polling, EPOLL_CTL_ADD, all[i].socket_, &event))
-            die("poll");
-    }
-    double began = seconds();
-    for (int i = 0; i < count; i++) {
-        request_t request = offset_commit(all[i].group, topic, 0);
-        transmit(all[i].socket_, &request);
-    }
-    while (seconds() < began + duration) {
-        struct epoll_event events[64];
-        int ready = epoll_wait(polling, events, 64, 100);
-        for (int i = 0; i < ready; i++) {
-            struct committer *one = events[i].data.ptr;
-            size_t length = answer_of(one->socket_, &answer, &room);
-            if (answer[length - 2] || answer[length - 1])
-                die("commit");
-            /* Each commit has a new offset, because SQLite does not write a row that stays the same. */
-            request_t request = offset_commit(one->group, topic, ++commits);
-            transmit(one->socket_, &request);
-        }
-    }
-    printf("{\"groups\": %d, \"commitsPerSecond\": %.0f}\n", count, (double)commits / (seconds() - began));
-}
-
 int main(int argc, char **argv)
 {
     struct rlimit files;
@@ -320,11 +249,8 @@ int main(int argc, char **argv)
         idle(atoi(argv[2]), argv[3], atoi(argv[4]), atoi(argv[5]), atoi(argv[6]));
     else if (argc == 4 && !strcmp(argv[1], "metadata"))
         metadata(atoi(argv[2]), atoi(argv[3]));
-    else if (argc == 6 && !strcmp(argv[1], "commit"))
-        commit(atoi(argv[2]), argv[3], atoi(argv[4]), atoi(argv[5]));
     else {
-        fprintf(stderr, "usage: connections open PORT COUNT PID | idle PORT TOPIC COUNT SECONDS PID | metadata PORT COUNT"
-            " | commit PORT TOPIC COUNT SECONDS\n");
+        fprintf(stderr, "usage: connections open PORT COUNT PID | idle PORT TOPIC COUNT SECONDS PID | metadata PORT COUNT\n");
         return 2;
     }
     return 0;

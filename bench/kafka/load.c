@@ -89,7 +89,7 @@ static double create(client_t *client)
 {
     configure(client, RD_KAFKA_PRODUCER);
     rd_kafka_queue_t *queue = rd_kafka_queue_new(client->handle);
-    rd_kafka_NewTopic_t *topic = rd_kafka_NewTopic_new(name, (int)width, 1, NULL, 0);
+    rd_kafka_NewTopic_t *topic = rd_kafka_NewTopic_new(name, (int)width, -1, NULL, 0);
     double began = seconds();
     rd_kafka_CreateTopics(client->handle, &topic, 1, NULL, queue);
     rd_kafka_event_t *answer = rd_kafka_queue_poll(queue, TIMEOUT_MS);

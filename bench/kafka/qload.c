@@ -1,5 +1,5 @@
 /* Loads a queue with the requests of Java's share consumer, but at almost no cost of its own. The group has the topic's name.
- *   cc -O2 -march=native -o qload qload.c
+ *   cc -O2 -march=native -o qload qload.c -lssl -lcrypto
  *   qload fill PORT TOPIC [NAME=NUMBER]...   creates the topic, and writes records with keys or with times
  *   qload work PORT TOPIC [NAME=NUMBER]...   takes and accepts `records` records
  *   qload wake PORT TOPIC [NAME=NUMBER]...   appends single records to an empty partition, for a waiting fetch and a waiting take in turn

@@ -21,7 +21,7 @@ static long partitions = 1, replicas = 1;
 static long flush = 0;     /* 1: the topic gets flush.messages=1, which makes Apache Kafka sync */
 
 enum { PARTITIONS_MAX = 4096, LINKS_MAX = 1024, FLIGHT_MAX = 8, BUFFER_BYTES = 64 << 20, BATCH_HEADER = 61 };
-enum { PRODUCE = 0, FETCH = 1, METADATA = 3, CREATE_TOPICS = 19, INIT_PRODUCER_ID = 22 };
+enum { PRODUCE = 0, FETCH = 1, METADATA = 3, OFFSET_COMMIT = 8, FIND_COORDINATOR = 10, CREATE_TOPICS = 19, INIT_PRODUCER_ID = 22 };
 
 /* One client's connection to one leader. `next` has each partition's sequence number, or its offset to fetch. */
 typedef struct { int socket, count, *partitions; long producer, sent, answered, *next; double due[FLIGHT_MAX]; } Link;
@@ -52,27 +52,30 @@ static uint32_t checksum(const uint8_t *at, const uint8_t *end)
     return ~crc;
 }
 
+#include "secure.h"
+
 static int dial(int port)
 {
     struct sockaddr_in address = {AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}, {0}};
     int made = socket(AF_INET, SOCK_STREAM, 0), yes = 1;
     if (connect(made, (void *)&address, sizeof address)) fail("no connection to the port", port);
     setsockopt(made, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
+    secure(made);
     return made;
 }
 
 static void transmit(int to)
 {
     put_at(request, 4, out - request - 4);
-    if (send(to, request, out - request, MSG_NOSIGNAL) != out - request) fail("the connection ended", 0);
+    if (!send_all(to, request, out - request)) fail("the connection ended", 0);
 }
 
 static void receive(int from)
 {
     in = response;
-    if (recv(from, response, 4, MSG_WAITALL) != 4) fail("the connection ended", 0);
+    if (!receive_all(from, response, 4)) fail("the connection ended", 0);
     long length = get(4);
-    if (length < 4 || length > BUFFER_BYTES || recv(from, response, length, MSG_WAITALL) != length) fail("bad response", length);
+    if (length < 4 || length > BUFFER_BYTES || !receive_all(from, response, length)) fail("bad response", length);
 }
 
 static void create_topic(int server)
