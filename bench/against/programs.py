@@ -33,7 +33,7 @@ def figures(*command: object) -> dict[str, float]:
             process.returncode = os.waitstatus_to_exitcode(status)
         if process.returncode != 0:
             errors.seek(0)
-            raise SystemExit(f"{' '.join(map(str, command))} failed:\n{errors.read()[-2000:]}")
+            raise SystemExit(f"{' '.join(map(str, command))} failed with status {process.returncode}:\n{errors.read()[-2000:]}")
     found = {"peakMebibytes": usage.ru_maxrss / 1024}
     json.loads(printed, object_hook=found.update)
     return found

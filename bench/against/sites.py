@@ -55,7 +55,11 @@ def serve_all(tools: Path, checkout: Path, servers: Sequence[Sequence[str]], is_
             stack.callback(started[folder].kill)
         first, *_ = [await_endpoints(folder, process) for folder, process in started.items()]
         pids = [process.pid for process in started.values()]
-        yield Server(tools, pids, first["kafka"], is_secure, checkout, first["grpc"], first["http"])
+        try:
+            yield Server(tools, pids, first["kafka"], is_secure, checkout, first["grpc"], first["http"])
+        except SystemExit as failure:
+            logs = "\n".join((folder / "log").read_text()[-2000:] for folder in started)
+            raise SystemExit(f"{failure}\nThe servers of {checkout} have logged:\n{logs}") from None
 
 
 def serve(tools: Path, checkout: Path, *settings: str, is_secure: bool = False) -> AbstractContextManager[Server]:

@@ -33,7 +33,7 @@ def coordinating(server: Server) -> Rows:
     seconds = server.processor_seconds() - before
     yield "transactions over 4 partitions, commits/s", rate
     yield "such a transaction, processor ms", seconds * 1000 / TRANSACTIONS
-    server.kload("commit", topic, "duration=3")
+    server.kload("commit", topic, "duration=10")
     yield "offsets of 8 groups, commits/s", server.kload("commit", topic, "duration=3")["commitsPerSecond"]
     seconds = 1 / server.load("create", "wide", 1, 1, 1000)
     yield "1,000 partitions created and written, s", seconds + 1000 / server.load("produce", "wide", 1000, 100, 1000, "linger.ms=0")
