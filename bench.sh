@@ -4,7 +4,7 @@
 #   ./bench.sh --only PART [ROUNDS]
 # ROUNDS are 3 by default. --against measures the servers of other checkouts in turn with this one, and compares each row with the best of them.
 # Each checkout needs 4 GB of disk. BENCH_REPORT names a file that gets the table so far after each round. The first three groups run by default.
-# --cluster runs the first four groups on three nodes. --plain turns off TLS and logins, which only the first five groups have.
+# --cluster runs the first four groups on three nodes. --plain turns off TLS and logins, which the clients of only the first five groups use.
 #   throughput writing and reading, with the requests of Java's client
 #   latency    one record at a time, and steady rates
 #   dotnet     StreamHouse's client

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from programs import Rows
 from ratios import Results, table
-from workloads import DEFAULT_GROUPS, GROUPS, SITES, measure, measure_peers
+from workloads import DEFAULT_GROUPS, GROUPS, SECURED, SHARING_A_SERVER, SITES, measure, measure_peers
 
 
 def run_in_turn(results: list[Results], work: list[Rows]) -> None:
@@ -52,7 +52,11 @@ def main() -> None:
             Path(report).write_text(table(names, sides, peers))
     model = Path("/proc/cpuinfo").read_text().partition("model name")[2].partition(":")[2].partition("\n")[0].strip()
     print(f"Machine: {model}, {os.cpu_count()} cores, shared by clients and servers")
-    print(f"Site: {options.site}, {'with' if is_secure else 'without'} TLS and logins\n")
+    for group in groups:
+        site = options.site if group in SHARING_A_SERVER else "server"
+        has_tls = is_secure and group in SECURED
+        print(f"{group}: one {site}, {'with' if has_tls else 'without'} TLS and logins")
+    print()
     print(table(names, sides, peers))
 
 

@@ -17,6 +17,8 @@ LARGE_BATCHES = ("linger.ms=5",)
 READING = ("queued.min.messages=10000000", "queued.max.messages.kbytes=2000000", "fetch.wait.max.ms=10")
 TRANSACTIONS = 400
 IDLE_SECONDS = 5
+# A server uploads its records when the oldest is 30 s old.
+UPLOAD_SECONDS = 35
 
 
 def produce(server: Server, topic: str, count: int, size: int, partitions: int, *settings: str) -> float:
@@ -37,7 +39,7 @@ def coordinating(server: Server) -> Rows:
     yield "offsets of 8 groups, commits/s", server.kload("commit", topic, "duration=3")["commitsPerSecond"]
     seconds = 1 / server.load("create", "wide", 1, 1, 1000)
     yield "1,000 partitions created and written, s", seconds + 1000 / server.load("produce", "wide", 1000, 100, 1000, "linger.ms=0")
-    time.sleep(IDLE_SECONDS)
+    time.sleep(UPLOAD_SECONDS)
     before = server.processor_seconds()
     time.sleep(IDLE_SECONDS)
     yield "those partitions when idle, % of a core", (server.processor_seconds() - before) * 100 / IDLE_SECONDS
@@ -80,7 +82,8 @@ def bucket(tools: Path, checkout: Path) -> Rows:
 
 SHARING_A_SERVER: dict[str, Callable[[Server], Rows]] = {group.__name__: group for group in (throughput, latency, dotnet, coordinating)}
 ON_THEIR_OWN = {group.__name__: group for group in (idle, tail, growth, disk, bucket, bare)}
-GROUPS = [*SHARING_A_SERVER, "agent", *ON_THEIR_OWN, "confluent"]
+SECURED = [*SHARING_A_SERVER, "agent"]
+GROUPS = [*SECURED, *ON_THEIR_OWN, "confluent"]
 SITES = {"server": serve, "cluster": serve_cluster}
 DEFAULT_GROUPS = ["throughput", "latency", "dotnet"]
 

@@ -302,6 +302,7 @@ public sealed class CopiedGroupTests : MirrorRig
         MirrorRestart back = await Mirrors.FailBackAsync(new MirrorRequest("east") { Topic = "t" }, _ => Task.CompletedTask, Ct);
 
         (await OffsetAsync("local")).ShouldBe(kept);
+        back.Mirror.Warnings.Count(w => w.EndsWith("start again at the log start: 0.", StringComparison.Ordinal)).ShouldBe(kept == 0 ? 1 : 0);
         back.Mirror.Warnings[^1].ShouldEndWith(kept == 0 ? "they go back: local." : "they go back to the offset of the promotion: local.");
     }
 

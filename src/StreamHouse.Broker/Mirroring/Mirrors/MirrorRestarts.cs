@@ -134,7 +134,7 @@ internal sealed class MirrorRestarts(
             "All offsets of these partitions count as stray, and their groups begin at the log start. They can differ from the source below the promotion",
             [.. others.Order().Select(p => $"{p}")]);
         string? compaction = Warnings.Describe(
-            "Stray records may have replaced values in these compacted partitions, so their groups begin at the log start",
+            "Stray records may have replaced values in these compacted partitions. Their groups and queues may start again at the log start",
             [.. compacted.Select(p => $"{p}")]);
         string[] moves = await DescribeMovesAsync(topic.Id, kept, rewound.Count > 0 ? Restart.FailbackToStart : Restart.Failback, ct);
         string[] warnings = [.. Warnings.Split(Warnings.Join([history, compaction])), .. moves];
@@ -172,8 +172,8 @@ internal sealed class MirrorRestarts(
             .ToLookup(o => dropsAll || o.Offset > (kept.ElementAtOrDefault(o.Partition.Partition)?.Max ?? -1));
         string back = dropsAll ? "A server has an older version. Unless the source has offsets for them, these groups have none"
             : restart == Restart.Reset ? "The source has another history. Unless it has offsets for them, these groups begin at its log start"
-            : "The source lacks records that these groups have read. Unless it has offsets for them, they go back"
-                + (restart == Restart.FailbackToStart ? "" : " to the offset of the promotion");
+            : restart == Restart.FailbackToStart ? "These groups may have read another history. Unless the source has offsets for them, they go back"
+            : "The source lacks records that these groups have read. Unless it has offsets for them, they go back to the offset of the promotion";
         string ahead = "The source has deleted records that these groups have not read. "
             + (restart == Restart.Reset ? "They go on at its log start" : "Unless it has offsets for them, they go on at its log start");
         IEnumerable<CommittedOffset> skipping = byMove[false]
