@@ -189,6 +189,7 @@ internal sealed class GroupMember : IAsyncDisposable
     {
         // A pending join keeps the session alive, so heartbeats pause.
         _heartbeats.Member = null;
+        _committer.OnJoining();
         JoinGroupResponse joined = await _calls.JoinAsync(_state.MemberId, _state.Subscribe(Volatile.Read(ref _topics)), ct).OffContext();
         if (joined.MemberIdRequired)
         {

@@ -15,13 +15,21 @@ internal sealed class OffsetCommitter(
 
     private readonly AsyncLock _turn = new();
     private volatile MemberIdentity? _member;
+    private volatile bool _isJoining;
 
-    /// <summary>The identity to commit with. Null while the consumer is not a member and cannot commit.</summary>
+    /// <summary>The identity to commit with. Null while the consumer is not a member and cannot commit. Setting it ends a join.</summary>
     public MemberIdentity? Member
     {
         get => _member;
-        set => _member = value;
+        set
+        {
+            _member = value;
+            _isJoining = false;
+        }
     }
+
+    /// <summary>Notes that the member asks for a new generation. The server can be in it before the member has the answer.</summary>
+    public void OnJoining() => _isJoining = true;
 
     /// <summary>Returns <see cref="Member"/>, or throws if there is none.</summary>
     public MemberIdentity RequireMember() => _member ?? throw new StreamHouseException(
@@ -106,7 +114,7 @@ internal sealed class OffsetCommitter(
     // The server rejects commits during a rebalance. After it, the member has a new generation and may commit again.
     private bool MayTryAgain(StreamHouseException error, MemberIdentity member) => error.IsRetriable
         || error.Code == StreamHouseErrorCode.RebalanceInProgress
-        || (error.Code == StreamHouseErrorCode.IllegalGeneration && _member is { } now && now != member);
+        || (error.Code == StreamHouseErrorCode.IllegalGeneration && (_isJoining || (_member is { } now && now != member)));
 
     private static void Note(List<OffsetToCommit> offsets, CommitOffsetsResponse response)
     {
