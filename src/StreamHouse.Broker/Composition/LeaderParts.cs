@@ -21,8 +21,8 @@ internal sealed class LeaderParts
     {
         _core = core;
         (BrokerPorts ports, BrokerOptions options) = (core.Ports, core.Options);
-        RecentUploads recent = new(core.Buffers, options.Merging.ObjectBytesMax, ports.Clock);
-        NewUploads uploads = new(options.Merging, recent, ports.Clock);
+        RecentUploads recent = new(core.Buffers, options.Merging, ports.Clock);
+        NewUploads uploads = new(options.Merging, recent, ports.Objects.IsLocal ? 0 : options.Tail.RetainedBytesMax, ports.Clock);
         Writes = new WriteParts(core, access, barrier, committed, options.Merging.Enabled ? uploads.Add : static _ => { });
         MergeServices merging = new(
             core.Start.ClusterId, ports, core.Buffers, recent, core.Damaged, core.Leadership, options.ObjectUploads.UploadTimeout,

@@ -17,6 +17,9 @@ internal static class ColdObjects
     public static bool Includes(MergeLevel level, long bytes, IEnumerable<TopicConfig> topics, TimeSpan chargeMin) =>
         level == MergeLevel.Last && bytes >= BytesMin && topics.All(topic => KeepsRecords(topic, 2 * chargeMin));
 
+    /// <summary>Whether the store has such a class, and a topic's records should reach it.</summary>
+    public static bool Awaits(TopicConfig topic, TimeSpan chargeMin) => chargeMin > TimeSpan.Zero && KeepsRecords(topic, 2 * chargeMin);
+
     private static bool KeepsRecords(TopicConfig topic, TimeSpan time)
     {
         long ageMaxMs = RetentionPolicy.AgeMax(topic);

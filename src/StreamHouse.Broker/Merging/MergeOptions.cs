@@ -28,7 +28,7 @@ public sealed record MergeOptions
     [Range(128 << 10, 256 << 20)]
     public int MemoryBytesMax { get; init; } = 32 << 20;
 
-    /// <summary>Most bytes of merged objects that the server writes in a second, on average. 64 KiB or more.</summary>
+    /// <summary>Most bytes that the server merges in a second, on average, besides those of its newest large uploads. 64 KiB or more.</summary>
     [Range(64 << 10, int.MaxValue)]
     public int BytesPerSecondMax { get; init; } = 32 << 20;
 
@@ -38,6 +38,9 @@ public sealed record MergeOptions
     /// <summary>A merged slice of this size gets an object of its own.</summary>
     internal int OwnObjectBytes => Math.Min(8 << 20, ObjectBytesMax / 2);
 
-    /// <summary>Slices of this size are not merged.</summary>
+    /// <summary>Slices of this size are never merged.</summary>
     internal int LargeSliceBytes => OwnObjectBytes / 2;
+
+    /// <summary>Slices of this size are large enough to read. They are merged only on their way to a cold storage class.</summary>
+    internal int FinalSliceBytes => Math.Min(512 << 10, LargeSliceBytes);
 }

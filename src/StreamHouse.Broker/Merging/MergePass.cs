@@ -4,21 +4,20 @@ using StreamHouse.Contracts.Partitions;
 namespace StreamHouse.Broker.Merging;
 
 /// <summary>One pass over some partitions. It merges their slices of the level below <paramref name="level"/>, one object after the other.</summary>
-internal sealed class MergePass(MergeLevel level, MergeOptions options, MergeServices services)
+/// <param name="expectedRows">See <see cref="SmallSlices"/>.</param>
+internal sealed class MergePass(MergeLevel level, MergeOptions options, MergeServices services, int expectedRows = 0)
 {
-    private const int PageRows = 1000;
-
     // Plans stay open, so that the next partitions can join them. These limits bound their memory and the age of their rows.
     private const int PlannedRowsMax = 100_000;
     private const long PlannedFullObjectsMax = 4;
 
     private readonly MergeWriter _writer = new(services);
+    private readonly SmallSlices _small = new(level, expectedRows, options, services.Ports);
     private readonly Queue<MergePlan> _plans = [];
-    private bool _hasFullPage;
     private bool _hasCommitted;
 
     /// <summary>Whether the pass made progress, but a partition had more slices than one pass takes.</summary>
-    public bool HasMore => _hasFullPage && _hasCommitted;
+    public bool HasMore => _small.HasFullPage && _hasCommitted;
 
     private bool HasPlannedTooMuch =>
         _plans.Sum(p => p.Rows) > PlannedRowsMax || _plans.Sum(p => (long)p.Bytes) > PlannedFullObjectsMax * options.ObjectBytesMax;
@@ -26,9 +25,8 @@ internal sealed class MergePass(MergeLevel level, MergeOptions options, MergeSer
     /// <summary>Merges the partitions that have at least <paramref name="slicesMin"/> slices to merge.</summary>
     public async Task RunAsync(IEnumerable<MergedPartition> partitions, int slicesMin, CancellationToken ct)
     {
-        foreach (MergedPartition partition in partitions.Where(p => p.Writer.IsOpen))
+        await foreach ((MergedPartition partition, List<SegmentRow> rows) in _small.ListAsync(partitions, ct))
         {
-            List<SegmentRow> rows = await ListAsync(partition, ct);
             if (rows.Count < slicesMin)
             {
                 continue;
@@ -45,31 +43,11 @@ internal sealed class MergePass(MergeLevel level, MergeOptions options, MergeSer
         }
     }
 
-    // Slices with producer state stay as they are, because the lease row and the leader's next slices refer to them by their base offsets.
-    private async Task<List<SegmentRow>> ListAsync(MergedPartition partition, CancellationToken ct)
-    {
-        long end = partition.Writer.Describe().TieredEndOffset;
-        IReadOnlyList<SmallSlice> page = await services.Ports.Metadata.ListSmallSlicesAsync(
-            partition.Writer.Partition, partition.Cursor, LargeSliceBytesOf(partition), PageRows, ct);
-        SmallSlice[] free = [.. page.Where(s => !s.HasProducerState)];
-        partition.Cursor = page.Count > 0 ? page[0].Row.BaseOffset : end;
-        partition.MergedOnce = free.Count(s => s.Level == MergeLevel.First);
-        if (level == MergeLevel.First)
-        {
-            partition.ListedEnd = end;
-            partition.MayBeBehind = page.Count == PageRows && free.Length > 0;
-            _hasFullPage |= partition.MayBeBehind;
-        }
-        return [.. free.Where(s => s.Level == level - 1).Select(s => s.Row)];
-    }
-
-    // The uploads of quorum topics are small, to save the replicas' memory. Busy partitions would otherwise write every record once more.
-    private int LargeSliceBytesOf(MergedPartition partition) => options.LargeSliceBytes / (partition.Writer.Durability.IsReplicated ? 8 : 1);
-
     private void Plan(MergedPartition partition, IEnumerable<SegmentRow> rows)
     {
         foreach (SliceRun run in SliceRun.Cut(partition, rows, options.OwnObjectBytes))
         {
+            run.IsLarge = run.Bytes >= _small.LargeBytesOf(partition);
             if (_plans.FirstOrDefault(p => p.Fits(run)) is not { } plan)
             {
                 plan = new MergePlan(level, options);
@@ -89,7 +67,10 @@ internal sealed class MergePass(MergeLevel level, MergeOptions options, MergeSer
         {
             NoteResult(run, isCommitted);
         }
-        TimeSpan pause = TimeSpan.FromSeconds((double)plan.Bytes / options.BytesPerSecondMax) - clock.GetElapsedTime(began);
+
+        // What comes from the tails must keep up with the uploads, which limit its rate.
+        long pacedBytes = plan.Bytes - plan.Runs.Sum(run => run.BytesFromTail);
+        TimeSpan pause = TimeSpan.FromSeconds((double)pacedBytes / options.BytesPerSecondMax) - clock.GetElapsedTime(began);
         if (pause > TimeSpan.Zero)
         {
             await Task.Delay(pause, clock, ct);
@@ -114,7 +95,7 @@ internal sealed class MergePass(MergeLevel level, MergeOptions options, MergeSer
         {
             partition.MergedOnce -= run.Rows.Count;
         }
-        else if (run.Bytes < LargeSliceBytesOf(partition))
+        else if (!run.IsLarge)
         {
             partition.MergedOnce++;
         }

@@ -41,5 +41,5 @@ internal sealed class MergePlan(MergeLevel level, MergeOptions options)
         && LifetimeOf(run) == LifetimeOf(_runs[0]);
 
     // An object stays until its last slice is gone, so its slices should live equally long. Null means that the slice lives until its second merge.
-    private long? LifetimeOf(SliceRun run) => level == MergeLevel.Last || run.Bytes >= options.LargeSliceBytes ? run.Partition.AgeMax : null;
+    private long? LifetimeOf(SliceRun run) => level == MergeLevel.Last || run.IsLarge ? run.Partition.AgeMax : null;
 }

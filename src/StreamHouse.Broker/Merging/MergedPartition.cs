@@ -14,6 +14,9 @@ internal sealed class MergedPartition(PartitionWriter writer)
     /// <summary>No slice that begins below this offset needs merging.</summary>
     public long Cursor { get; set; }
 
+    /// <summary>No uploaded slice that begins below this offset needs merging.</summary>
+    public long UploadsCursor { get; set; }
+
     /// <summary>The committed end when the uploaded slices were last listed.</summary>
     public long ListedEnd { get; set; }
 

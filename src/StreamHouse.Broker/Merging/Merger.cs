@@ -30,9 +30,10 @@ internal sealed class Merger(LedPartitions led, NewUploads uploads, MergeOptions
     public async Task<bool> RunOnceAsync(CancellationToken ct)
     {
         List<MergedPartition> partitions = ListPartitions();
-        bool hasNew = uploads.TryTake();
+        int newObjects = uploads.Take();
+        bool hasNew = newObjects > 0;
         List<MergedPartition> due = partitions.FindAll(p => p.MayBeBehind || (hasNew && p.Writer.Describe().TieredEndOffset > p.ListedEnd));
-        MergePass first = new(MergeLevel.First, options, services);
+        MergePass first = new(MergeLevel.First, options, services, newObjects);
         try
         {
             // After new uploads, even a single slice is merged. Otherwise it would keep its whole object from being deleted.
@@ -45,7 +46,7 @@ internal sealed class Merger(LedPartitions led, NewUploads uploads, MergeOptions
         }
         if (partitions.Exists(p => p.MergedOnce >= options.MergedSlicesMax))
         {
-            await new MergePass(MergeLevel.Last, options, services).RunAsync(
+            await new MergePass(MergeLevel.Last, options, services, options.MergedSlicesMax).RunAsync(
                 partitions.Where(p => p.MergedOnce > 0).OrderBy(p => p.AgeMax), slicesMin: 1, ct);
         }
         return first.HasMore;

@@ -3,53 +3,69 @@ using StreamHouse.Contracts.Buffers;
 
 namespace StreamHouse.Broker.Merging;
 
-/// <summary>Keeps copies of the newest small objects, so that merging them needs no GET. Bounded and thread-safe.</summary>
-internal sealed class RecentUploads(BufferPool pool, int bytesMax, TimeProvider clock)
+/// <summary>
+/// Keeps what a merge needs of the newest uploads, so that it needs no GET: the trailer and the small slices. If those slices take much memory, the
+/// merge finds them in the partitions' tails instead. Bounded and thread-safe.
+/// </summary>
+internal sealed class RecentUploads(BufferPool pool, MergeOptions options, TimeProvider clock)
 {
     private readonly Lock _lock = new();
-    private readonly Dictionary<string, BufferSlice> _copies = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Copy> _copies = new(StringComparer.Ordinal);
     private readonly Queue<(string Key, long At)> _oldestFirst = new();
     private long _bytes;
 
-    /// <summary>Copies an object, unless it is so large that only a few would fit.</summary>
-    /// <returns>The memory that the copy takes, in bytes.</returns>
-    public int Add(SegmentObject stored)
+    private int BytesMax => options.ObjectBytesMax;
+
+    /// <summary>Copies parts of an object.</summary>
+    /// <returns>The memory that the copy takes, in bytes, and whether it leaves small slices to the tails.</returns>
+    public (int Bytes, bool NeedsTails) Add(SegmentObject stored)
     {
-        if (stored.Bytes > bytesMax / 32)
+        Extent[] small = [.. stored.Slices.Where(s => s.Length < options.FinalSliceBytes).Select(s => new Extent(s.Position, s.Length))];
+        Extent trailer = new(stored.Bytes - stored.Content[^1].Length, stored.Content[^1].Length);
+        if (small.Length == 0 || trailer.Length > BytesMax / 8)
         {
-            return 0;
+            return default;
         }
-        SharedBuffer copy = pool.Rent((int)stored.Bytes);
-        int length = 0;
-        foreach (ReadOnlyMemory<byte> piece in stored.Content)
-        {
-            piece.Span.CopyTo(copy.Span[length..]);
-            length += piece.Length;
-        }
+        bool needsTails = small.Sum(extent => extent.Length) > BytesMax / 32;
+        Copy copy = CopyOf(stored, needsTails ? [trailer] : Join([.. small, trailer]));
         lock (_lock)
         {
-            _copies.Add(stored.Key, new BufferSlice(copy, 0, length));
+            _copies.Add(stored.Key, copy);
             _oldestFirst.Enqueue((stored.Key, clock.GetTimestamp()));
-            _bytes += copy.Capacity;
-            while (_bytes > bytesMax)
+            _bytes += copy.Buffer.Capacity;
+            while (_bytes > BytesMax)
             {
                 DropOldest();
             }
-            return copy.Capacity;
+            return (copy.Buffer.Capacity, needsTails);
         }
     }
 
-    /// <summary>Fills <paramref name="destination"/> from the copy of an object. Returns false if there is no such copy.</summary>
+    /// <summary>Whether this process has uploaded the object, and still has its trailer.</summary>
+    public bool Has(string key)
+    {
+        lock (_lock)
+        {
+            return _copies.ContainsKey(key);
+        }
+    }
+
+    /// <summary>Fills <paramref name="destination"/> from the copy of an object. Returns false if no copy has these bytes.</summary>
     public bool TryRead(string key, long position, Span<byte> destination)
     {
         lock (_lock)
         {
-            if (!_copies.TryGetValue(key, out BufferSlice copy) || position > copy.Length - destination.Length)
+            long at = 0;
+            foreach (Extent extent in _copies.TryGetValue(key, out Copy copy) ? copy.Extents : [])
             {
-                return false;
+                if (position >= extent.Position && position + destination.Length <= extent.End)
+                {
+                    copy.Buffer.Span.Slice((int)(at + position - extent.Position), destination.Length).CopyTo(destination);
+                    return true;
+                }
+                at += extent.Length;
             }
-            copy.Span.Slice((int)position, destination.Length).CopyTo(destination);
-            return true;
+            return false;
         }
     }
 
@@ -65,10 +81,52 @@ internal sealed class RecentUploads(BufferPool pool, int bytesMax, TimeProvider 
         }
     }
 
+    private static List<Extent> Join(Extent[] ascending)
+    {
+        List<Extent> joined = [];
+        foreach (Extent extent in ascending)
+        {
+            if (joined is [.., var last] && last.End == extent.Position)
+            {
+                joined[^1] = last with { Length = last.Length + extent.Length };
+            }
+            else
+            {
+                joined.Add(extent);
+            }
+        }
+        return joined;
+    }
+
+    // No piece of an object crosses the bounds of a slice.
+    private Copy CopyOf(SegmentObject stored, List<Extent> extents)
+    {
+        SharedBuffer buffer = pool.Rent((int)extents.Sum(extent => extent.Length));
+        (long position, int length, int next) = (0, 0, 0);
+        foreach (ReadOnlyMemory<byte> piece in stored.Content)
+        {
+            next += position == extents[next].End ? 1 : 0;
+            if (position >= extents[next].Position)
+            {
+                piece.Span.CopyTo(buffer.Span[length..]);
+                length += piece.Length;
+            }
+            position += piece.Length;
+        }
+        return new Copy(buffer, extents);
+    }
+
     private void DropOldest()
     {
-        _copies.Remove(_oldestFirst.Dequeue().Key, out BufferSlice copy);
-        _bytes -= copy.Owner.Capacity;
-        copy.Owner.Release();
+        _copies.Remove(_oldestFirst.Dequeue().Key, out Copy copy);
+        _bytes -= copy.Buffer.Capacity;
+        copy.Buffer.Release();
     }
+
+    private readonly record struct Extent(long Position, long Length)
+    {
+        public long End => Position + Length;
+    }
+
+    private readonly record struct Copy(SharedBuffer Buffer, List<Extent> Extents);
 }

@@ -105,7 +105,10 @@ internal sealed class RunReader(MergeServices services)
             foreach (Part part in parts.Where(p => !p.Batches.IsEmpty))
             {
                 current = part.Row;
-                await source.ReadBatchesAsync(current, end, part.Batches, ct);
+                if (!source.TryReadMemory(part.Run, current, part.Batches.Span))
+                {
+                    await source.ReadBatchesAsync(current, end, part.Batches, ct);
+                }
             }
             foreach (Part part in parts.Where(p => p.NeedsProducers && !p.Row.ByReference))
             {

@@ -16,6 +16,7 @@ internal sealed class SliceRun(MergedPartition partition)
     private readonly List<SegmentRow> _rows = [];
     private readonly Dictionary<long, ProducerEntry> _producers = [];
     private readonly HashSet<long> _unreadable = [];
+    private long _bytesFromTail;
 
     public MergedPartition Partition => partition;
 
@@ -23,6 +24,12 @@ internal sealed class SliceRun(MergedPartition partition)
 
     /// <summary>Length of all slices together.</summary>
     public int Bytes { get; private set; }
+
+    /// <summary>Whether the merged slice is too large for a further merge.</summary>
+    public bool IsLarge { get; set; }
+
+    /// <summary>Length of the slices that were read from the partition's tail.</summary>
+    public long BytesFromTail => Interlocked.Read(ref _bytesFromTail);
 
     /// <summary>The memory for the batches of all slices.</summary>
     public BufferSlice Batches { get; set; }
@@ -86,6 +93,14 @@ internal sealed class SliceRun(MergedPartition partition)
                 }
             }
         }
+    }
+
+    /// <summary>Copies a slice from the partition's tail, if that still has it. Thread-safe.</summary>
+    public bool TryReadTail(SegmentRow row, Span<byte> destination)
+    {
+        bool isRead = partition.Writer.TryCopyTiered(row.BaseOffset, row.EndOffset, destination);
+        Interlocked.Add(ref _bytesFromTail, isRead ? row.Length : 0);
+        return isRead;
     }
 
     /// <summary>Notes that a slice cannot be read. Thread-safe.</summary>

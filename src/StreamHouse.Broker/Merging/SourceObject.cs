@@ -25,6 +25,19 @@ internal sealed class SourceObject(SegmentRow first, MergeServices services) : I
     private long _end;
     private SegmentTable? _table;
 
+    /// <summary>Copies the batches of a slice that this process has uploaded, if they are still in memory.</summary>
+    public bool TryReadMemory(SliceRun run, SegmentRow row, Span<byte> destination)
+    {
+        // The tail is read under the partition's lock, so only for short slices.
+        bool isRead = services.Recent.TryRead(row.Key, row.Position, destination)
+            || (row.Length < WindowBytes && services.Recent.Has(row.Key) && run.TryReadTail(row, destination));
+        if (isRead)
+        {
+            Verify(row, destination, row.BaseOffset, isLast: true);
+        }
+        return isRead;
+    }
+
     /// <summary>Copies the batches of a slice.</summary>
     /// <param name="row">The slice.</param>
     /// <param name="neededUntil">End position of the last slice that the caller will read.</param>
@@ -121,7 +134,10 @@ internal sealed class SourceObject(SegmentRow first, MergeServices services) : I
     private async Task<SegmentTable> ReadTableAsync(CancellationToken ct)
     {
         long size = first.ObjectBytes;
-        int last = (int)Math.Max(SegmentLayout.FooterBytes, Math.Min(TrailerBytes, size - first.Position - first.Length));
+
+        // A copy has nothing before the trailer.
+        long ahead = services.Recent.Has(first.Key) ? 0 : Math.Min(TrailerBytes, size - first.Position - first.Length);
+        int last = (int)Math.Max(SegmentLayout.FooterBytes, ahead);
         SegmentFooter footer = SegmentFooter.Parse((await ReadAsync(size - last, last, size, ct)).Span[^SegmentLayout.FooterBytes..], size);
         ReadOnlyMemory<byte> table = await ReadAsync(footer.TablePosition, footer.TableLength, size, ct);
         footer.ThrowIfDamaged(table.Span);

@@ -12,6 +12,12 @@ public interface IMergeStore
     Task<IReadOnlyList<SmallSlice>> ListSmallSlicesAsync(TopicPartition partition, long fromOffset, long largeBytes, int limit, CancellationToken ct);
 
     /// <summary>
+    /// The first slices of several partitions that begin at or above an offset and end above the log start, of any size and level, in any order.
+    /// </summary>
+    /// <param name="limit">The most slices of each partition.</param>
+    Task<IReadOnlyList<SmallSlice>> ListSlicesFromAsync(IReadOnlyList<PageStart> starts, int limit, CancellationToken ct);
+
+    /// <summary>
     /// Replaces exactly the rows that a merge has read, or nothing. Marks objects that become unreferenced as pending_delete. It needs no lease,
     /// because no record changes. A caller that gets no response lists the slices again.
     /// </summary>

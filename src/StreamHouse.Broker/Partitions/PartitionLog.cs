@@ -150,6 +150,22 @@ internal sealed class PartitionLog(Lease lease, TailMemory memory, Lock guard, F
         CheckMarks();
     }
 
+    /// <summary>Copies the batches of a committed slice. Returns false unless the tail has them all, and they fill the destination.</summary>
+    public bool TryCopyTiered(long baseOffset, long endOffset, Span<byte> destination)
+    {
+        long next = baseOffset;
+        for (int i = Tail.Find(baseOffset); i < Tail.Count && next < Math.Min(endOffset, TieredEnd); i++)
+        {
+            if (Tail[i].BaseOffset != next || !Tail[i].Slice.Span.TryCopyTo(destination))
+            {
+                return false;
+            }
+            destination = destination[Tail[i].Slice.Length..];
+            next = Tail[i].EndOffset;
+        }
+        return next == endOffset && destination.IsEmpty;
+    }
+
     /// <summary>Moves <see cref="Start"/> forward, never back.</summary>
     public void MoveStart(long offset)
     {

@@ -203,6 +203,15 @@ internal sealed partial class PartitionWriter
         }
     }
 
+    /// <inheritdoc cref="PartitionLog.TryCopyTiered"/>
+    public bool TryCopyTiered(long baseOffset, long endOffset, Span<byte> destination)
+    {
+        lock (_lock)
+        {
+            return _log.TryCopyTiered(baseOffset, endOffset, destination);
+        }
+    }
+
     /// <summary>Removes tiered batches below an offset from memory.</summary>
     public void EvictTiered(long endOffset)
     {

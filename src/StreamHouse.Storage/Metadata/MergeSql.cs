@@ -21,9 +21,27 @@ internal static class MergeSql
                AND s.end_offset > l.log_start_offset AND s.level < @last AND s.length > 0 AND s.length < @large
              ORDER BY s.base_offset LIMIT @limit
             """,
-            static row => new SmallSlice(ManifestSql.Map(row), (MergeLevel)row.Int(16), row.Int(17) == 1),
+            Map,
             ("@topic", partition.Topic.Value), ("@partition", partition.Partition), ("@from", fromOffset), ("@last", (int)MergeLevel.Last),
             ("@large", largeBytes), ("@limit", limit));
+
+    public static List<SmallSlice> ListFrom(SqlSession session, IReadOnlyList<PageStart> starts, int limit) =>
+        session.Query(
+            // The bounds come first, so that each partition is one range of the key.
+            $"""
+            WITH pages AS MATERIALIZED (
+              SELECT w.t, w.p, w.f, l.end_offset, l.state_slices, l.log_start_offset,
+                     (SELECT b.base_offset FROM segments b
+                       WHERE b.topic_id = w.t AND b.partition = w.p AND b.base_offset >= w.f AND b.end_offset > l.log_start_offset
+                       ORDER BY b.base_offset LIMIT 1 OFFSET @limit) AS high
+                FROM {session.Dialect.RowsOf("@rows", ("t", session.Dialect.UuidType), ("p", "integer"), ("f", "bigint"))} AS w
+                     CROSS JOIN partition_leases l
+               WHERE l.topic_id = w.t AND l.partition = w.p)
+            SELECT {ManifestSql.Columns}, s.level, {HasProducerState} FROM pages l CROSS JOIN segments s CROSS JOIN objects o
+             WHERE s.topic_id = l.t AND s.partition = l.p AND s.base_offset >= l.f AND s.base_offset < coalesce(l.high, {long.MaxValue})
+               AND s.end_offset > l.log_start_offset AND o.id = s.object_id
+            """,
+            Map, ("@rows", SqlJson.Write(starts.Select(static start => (start.Partition, start.Offset)))), ("@limit", limit));
 
     /// <exception cref="MergeOutdatedException">The transaction must be rolled back.</exception>
     public static bool Commit(SqlSession session, MergeCommit merge)
@@ -54,6 +72,8 @@ internal static class MergeSql
         ObjectSql.ReleaseUnused(session, slices.SelectMany(s => s.Replaced).Select(r => r.ObjectId));
         return true;
     }
+
+    private static SmallSlice Map(SqlRow row) => new(ManifestSql.Map(row), (MergeLevel)row.Int(16), row.Int(17) == 1);
 }
 
 /// <summary>The manifest has changed since a merge read it.</summary>

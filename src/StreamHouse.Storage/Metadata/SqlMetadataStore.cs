@@ -365,6 +365,10 @@ public sealed partial class SqlMetadataStore : IMetadataStore, IOwnerStore, IAcc
         await _sql.QueryAsync(s => MergeSql.ListSmall(s, partition, fromOffset, largeBytes, limit), ct);
 
     /// <inheritdoc/>
+    public async Task<IReadOnlyList<SmallSlice>> ListSlicesFromAsync(IReadOnlyList<PageStart> starts, int limit, CancellationToken ct) =>
+        await _sql.QueryAsync(s => MergeSql.ListFrom(s, starts, limit), ct);
+
+    /// <inheritdoc/>
     public async Task<bool> CommitMergeAsync(MergeCommit merge, CancellationToken ct)
     {
         try

@@ -52,7 +52,7 @@ public sealed class S3ObjectStore : IBucket
     public bool ChecksBeforeWriting => _writer.ChecksBeforeWriting;
 
     /// <inheritdoc/>
-    public TimeSpan ColdChargeMin => S3StorageClasses.ChargeMin(_options.ColdStorageClass);
+    public TimeSpan ColdChargeMin => _options.ColdStorageClass.Length == 0 ? TimeSpan.Zero : S3StorageClasses.ChargeMin(_options.ColdStorageClass);
 
     /// <inheritdoc/>
     public bool TryCheckBeforeWriting() => _writer.ChecksBeforeWriting = true;

@@ -9,8 +9,8 @@ using StreamHouse.Broker.Segments;
 namespace StreamHouse.Storage.Objects;
 
 /// <summary>
-/// Writes objects to S3: in one conditional request, or in parts if they are large. Each body is signed as a whole, because Cloudflare R2 and others
-/// refuse the encoding aws-chunked.
+/// Writes objects to S3: in one conditional request, or in parts if they are large. HTTPS protects a body. Over HTTP it is signed as a
+/// whole, because Cloudflare R2 and others refuse the encoding aws-chunked.
 /// </summary>
 /// <param name="client">The client.</param>
 /// <param name="options">The settings.</param>
@@ -26,6 +26,7 @@ internal sealed class S3Writer(
     private const string OnlyIfNew = "*";
 
     private volatile bool _unconditional = options.CheckBeforeWrite;
+    private volatile bool _needsSignature = options.EndpointUrl?.StartsWith("https:", StringComparison.OrdinalIgnoreCase) == false;
     private volatile bool _needsChecksum;
     private volatile bool _lacksClass;
 
@@ -117,15 +118,16 @@ internal sealed class S3Writer(
         write,
         0,
         write.Bytes,
-        (body, checksum, token) =>
+        (body, token) =>
         {
             var request = new PutObjectRequest
             {
                 BucketName = options.Bucket,
                 Key = write.Key,
-                InputStream = body,
+                InputStream = body.Bytes,
                 UseChunkEncoding = false,
-                MD5Digest = checksum,
+                DisablePayloadSigning = !body.IsSigned,
+                MD5Digest = body.Checksum,
                 IfNoneMatch = condition,
                 StorageClass = write.Class,
             };
@@ -134,10 +136,11 @@ internal sealed class S3Writer(
         },
         ct);
 
-    /// <summary>Sends a range of an object. The checksum costs processor time, so it is only added after the store has demanded one.</summary>
+    /// <summary>Sends a range of an object. A checksum and a signature cost processor time, so they are added after the store has demanded them.</summary>
     private async Task<T> SendAsync<T>(
-        Write write, long start, long length, Func<Stream, string?, CancellationToken, Task<T>> request, CancellationToken ct)
+        Write write, long start, long length, Func<Body, CancellationToken, Task<T>> request, CancellationToken ct, bool triesSignature = false)
     {
+        bool isSigned = _needsSignature || triesSignature;
         string? checksum = _needsChecksum ? Checksum(write, start, length) : null;
         int attempts = 0;
         try
@@ -147,21 +150,28 @@ internal sealed class S3Writer(
                 {
                     using var limit = new ProgressLimit(options.AttemptTimeout, clock, write.Progress, token);
                     PiecesStream body = new(write.Content, start, length, limit) { IsRepeated = attempts++ > 0 };
-                    return await request(body, checksum, limit.Token);
+                    return await request(new Body(body, checksum, isSigned), limit.Token);
                 },
                 ct);
         }
         catch (AmazonS3Exception e) when (checksum is null && S3Errors.WantsChecksum(e))
         {
             _needsChecksum = true;
-            return await SendAsync(write, start, length, request, ct);
+            return await SendAsync(write, start, length, request, ct, triesSignature);
+        }
+        catch (AmazonS3Exception e) when (!isSigned && S3Errors.MayWantSignature(e))
+        {
+            // The unsigned body was the cause only if the signed one is accepted.
+            T sent = await SendAsync(write, start, length, request, ct, triesSignature: true);
+            _needsSignature = true;
+            return sent;
         }
     }
 
     private static string Checksum(Write write, long start, long length)
     {
         using PiecesStream body = new(write.Content, start, length);
-#pragma warning disable CA5351 // Content-MD5 is the checksum that every store knows. The signature protects the body.
+#pragma warning disable CA5351 // Content-MD5 is the checksum that every store knows. HTTPS or the signature protects the body.
         return Convert.ToBase64String(MD5.HashData(body));
 #pragma warning restore CA5351
     }
@@ -232,7 +242,7 @@ internal sealed class S3Writer(
             write,
             start,
             length,
-            (body, checksum, token) => client.UploadPartAsync(
+            (body, token) => client.UploadPartAsync(
                 new UploadPartRequest
                 {
                     BucketName = options.Bucket,
@@ -240,9 +250,10 @@ internal sealed class S3Writer(
                     UploadId = uploadId,
                     PartNumber = index + 1,
                     PartSize = length,
-                    InputStream = body,
+                    InputStream = body.Bytes,
                     UseChunkEncoding = false,
-                    MD5Digest = checksum,
+                    DisablePayloadSigning = !body.IsSigned,
+                    MD5Digest = body.Checksum,
                 },
                 token),
             ct);
@@ -299,6 +310,8 @@ internal sealed class S3Writer(
             return null;
         }
     }
+
+    private readonly record struct Body(Stream Bytes, string? Checksum, bool IsSigned);
 
     private sealed record Write(string Key, IReadOnlyList<ReadOnlyMemory<byte>> Content, long Bytes, string Id, IProgress<long>? Progress)
     {

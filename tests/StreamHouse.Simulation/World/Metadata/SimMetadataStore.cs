@@ -184,6 +184,9 @@ internal sealed partial class SimMetadataStore(SimDatabase database, SimProcess 
     public Task<IReadOnlyList<SliceOutcome>> CommitAsync(ObjectCommit commit, CancellationToken ct) =>
         CallAsync(nameof(CommitAsync), _ => database.Mutated.CommitAsync(commit), ct, commit);
 
+    public Task<IReadOnlyList<SmallSlice>> ListSlicesFromAsync(IReadOnlyList<PageStart> starts, int limit, CancellationToken ct) =>
+        CallAsync(nameof(ListSlicesFromAsync), s => s.ListSlicesFromAsync(starts, limit, ct), ct);
+
     public Task<IReadOnlyList<SmallSlice>> ListSmallSlicesAsync(
         TopicPartition partition, long fromOffset, long largeBytes, int limit, CancellationToken ct) =>
         CallAsync(nameof(ListSmallSlicesAsync), s => s.ListSmallSlicesAsync(partition, fromOffset, largeBytes, limit, ct), ct);
