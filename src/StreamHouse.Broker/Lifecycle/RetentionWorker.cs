@@ -11,6 +11,10 @@ namespace StreamHouse.Broker.Lifecycle;
 public sealed class RetentionWorker
 {
     private const int SegmentPageRows = 1000;
+    private const int PartitionsPerQuery = 256;
+
+    // Fewer partitions gain little from a shared query.
+    private const int SharedQueryMin = 4;
 
     private readonly ILogDirectory _logs;
     private readonly IManifestStore _manifest;
@@ -55,9 +59,13 @@ public sealed class RetentionWorker
         (_kept, _queued, _retired) = (null, null, null);
         try
         {
-            foreach (LedPartition partition in _logs.LedPartitions)
+            foreach (LedPartition[] some in _logs.LedPartitions.Where(MayLoseRecords).Chunk(PartitionsPerQuery))
             {
-                await RetireAsync(partition, now, ct);
+                HashSet<TopicPartition> young = await FindYoungAsync(some, now, ct);
+                foreach (LedPartition partition in some.Where(p => !young.Contains(p.Partition)))
+                {
+                    await RetireAsync(partition, now, ct);
+                }
             }
         }
         finally
@@ -105,13 +113,25 @@ public sealed class RetentionWorker
         return now ?? DateTimeOffset.MinValue;
     }
 
+    private static bool MayLoseRecords(LedPartition partition) => partition.LogStart < partition.HighWatermark && !partition.Config.IsCleanupPaused;
+
+    /// <summary>Finds with one query the partitions that have only an age limit, and whose oldest slice stays.</summary>
+    private async Task<HashSet<TopicPartition>> FindYoungAsync(LedPartition[] partitions, DateTimeOffset now, CancellationToken ct)
+    {
+        Dictionary<TopicPartition, LedPartition> byAge = partitions
+            .Where(p => RetentionPolicy.BytesMax(p.Config) < 0 && RetentionPolicy.AgeMax(p.Config) >= 0).ToDictionary(p => p.Partition);
+        if (byAge.Count < SharedQueryMin)
+        {
+            return [];
+        }
+        IReadOnlyList<SegmentRow> oldest = await _manifest.ListSegmentPagesAsync(
+            [.. byAge.Values.Select(p => new PageStart(p.Partition, p.LogStart))], limit: 1, ct);
+        return [.. oldest.Where(row => !RetentionPolicy.IsExpired(row, byAge[row.Partition].Config, now)).Select(row => row.Partition)];
+    }
+
     private async Task RetireAsync(LedPartition partition, DateTimeOffset now, CancellationToken ct)
     {
         TopicConfig config = partition.Config;
-        if (partition.LogStart >= partition.HighWatermark || config.IsCleanupPaused)
-        {
-            return;
-        }
         if (RetentionPolicy.BytesMax(config) >= 0)
         {
             await AdvanceAsync(partition, partition.LogStart, await ListAllAsync(partition, ct), now, ct);

@@ -181,14 +181,15 @@ internal sealed class FetchCoordinator(
             {
                 fetch = results[i] = redirect;
             }
-            else if (belowTail && (limit > 0 || wholeFirst) && (objects ??= new(tiered, request, bytesMax, hold, time)).HasRoom(total))
+            else if (belowTail && (limit > 0 || wholeFirst)
+                && (objects ??= new(tiered, request, bytesMax, hold, time) { FindLed = find }).HasRoom(total))
             {
                 await SharedThread.LeaveAsync();
 
                 // A cold server may take the following partitions.
                 if (cold is null)
                 {
-                    await objects.PrepareAsync(i, total, remote, find, ct);
+                    await objects.PrepareAsync(i, total, remote, ct);
                 }
                 await objects.BeginAsync(new ObjectRead(i, partition, wanted, fetch), total, ct);
                 total += fetch.Bytes;

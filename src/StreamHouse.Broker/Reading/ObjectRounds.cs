@@ -22,6 +22,7 @@ internal sealed class ObjectRounds(TieredReader tiered, FetchRequest request, in
 
     private const int RoundsMax = 64;
     private const int WishesMax = 1024;
+    private const int NeighbourDistanceMax = 32;
 
     // A response counts with the whole blocks that it uses. A small one would be full after a few small slices in large blocks.
     private const int WideBytesMin = 16 << 20;
@@ -30,6 +31,9 @@ internal sealed class ObjectRounds(TieredReader tiered, FetchRequest request, in
     private int _preparedEnd;
     private long _total;
     private bool _isFull;
+
+    /// <summary>Finds a partition that this process leads.</summary>
+    public Func<TopicPartition, IReadablePartition?> FindLed { get; init; } = static _ => null;
 
     /// <summary>The partitions that have had their first round.</summary>
     public List<ObjectRead> Reads { get; } = [];
@@ -77,8 +81,7 @@ internal sealed class ObjectRounds(TieredReader tiered, FetchRequest request, in
         total == 0 || (!_isFull && total < bytesMax && hold is not { Room: 0, IsCut: true } && !time.IsReached(total));
 
     /// <summary>Loads what the first round needs from a partition on, unless an earlier call has done so.</summary>
-    public async ValueTask PrepareAsync(
-        int index, long total, IFetchSource?[]? remote, Func<TopicPartition, IReadablePartition?> find, CancellationToken ct)
+    public async ValueTask PrepareAsync(int index, long total, IFetchSource?[]? remote, CancellationToken ct)
     {
         if (index < _preparedEnd)
         {
@@ -91,7 +94,7 @@ internal sealed class ObjectRounds(TieredReader tiered, FetchRequest request, in
         for (_preparedEnd = index; _preparedEnd < request.Partitions.Count && _wishes.Count < wishesMax; _preparedEnd++)
         {
             FetchPartition wanted = request.Partitions[_preparedEnd] with { Isolation = request.Isolation };
-            IFetchSource? source = request.Refused?[_preparedEnd] is null ? remote?[_preparedEnd] ?? find(wanted.Partition) : null;
+            IFetchSource? source = request.Refused?[_preparedEnd] is null ? remote?[_preparedEnd] ?? FindLed(wanted.Partition) : null;
             bool isBelowTail = false;
             source?.Read(wanted, bytesMax: 0, wholeFirst: false, hold: null, out isBelowTail);
             if (isBelowTail)
@@ -192,7 +195,7 @@ internal sealed class ObjectRounds(TieredReader tiered, FetchRequest request, in
 
     private bool IsScattered(int index) => request.BytesMax < WideBytesMin || !(AreNeighbours(index - 1) || AreNeighbours(index));
 
-    // An object has the partitions of a topic in the order of their numbers.
+    // An object has its leader's partitions of a topic in the order of their numbers.
     private bool AreNeighbours(int first)
     {
         if (first < 0 || first + 1 >= request.Partitions.Count)
@@ -200,6 +203,18 @@ internal sealed class ObjectRounds(TieredReader tiered, FetchRequest request, in
             return false;
         }
         (TopicPartition one, TopicPartition other) = (request.Partitions[first].Partition, request.Partitions[first + 1].Partition);
-        return one.Topic == other.Topic && Math.Abs((long)one.Partition - other.Partition) == 1;
+        long distance = Math.Abs((long)one.Partition - other.Partition);
+        if (one.Topic != other.Topic || distance is 0 or > NeighbourDistanceMax)
+        {
+            return false;
+        }
+        for (int step = 1; step < distance; step++)
+        {
+            if (FindLed(new TopicPartition(one.Topic, Math.Min(one.Partition, other.Partition) + step)) is not null)
+            {
+                return false;
+            }
+        }
+        return distance == 1 || FindLed(one) is not null;
     }
 }

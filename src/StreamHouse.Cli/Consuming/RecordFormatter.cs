@@ -81,6 +81,11 @@ internal sealed class PlainFormatter : RecordFormatter
             WriteOptional(output, stored);
             return;
         }
+        if (!json.ContainsAnyExceptInRange((byte)' ', (byte)'~'))
+        {
+            output.Write(json);
+            return;
+        }
         Encoding.UTF8.GetBytes(ForeignText.PrintableCode(Encoding.UTF8.GetString(json)), output);
     }
 

@@ -16,10 +16,15 @@ internal sealed class SchemaDecoder(SchemaAdmin registry, TextWriter error)
     private static readonly JsonReaderOptions Readable = new() { MaxDepth = 60 };
 
     private readonly Dictionary<long, DecodedRecord> _decoded = [];
+    private Call? _ahead;
     private bool _isOff, _hasWarnedOfCall, _hasWarnedOfRecord;
 
     /// <summary>Forgets the records of the last batch.</summary>
-    public void Reset() => _decoded.Clear();
+    public void Reset()
+    {
+        _decoded.Clear();
+        _ahead = null;
+    }
 
     /// <summary>Returns false if the record needs <see cref="DecodeAsync"/> first.</summary>
     public bool TryGet(in Record record, out DecodedRecord decoded)
@@ -29,13 +34,14 @@ internal sealed class SchemaDecoder(SchemaAdmin registry, TextWriter error)
             || _decoded.TryGetValue(record.Offset, out decoded);
     }
 
-    /// <summary>Decodes the records of a batch from an offset on, as far as the memory allows.</summary>
+    /// <summary>Decodes the records of a batch from an offset on, as far as the memory allows. The next ones are decoded meanwhile.</summary>
     public async Task DecodeAsync(ConsumedBatch batch, long from, long recordsMax, CancellationToken ct)
     {
-        (List<StoredPayload> payloads, List<(long Offset, bool IsKey)> places) = Collect(batch, from, recordsMax);
+        Call call = _ahead is { Places: [var first, ..] } && first.Offset == from ? _ahead : Begin(batch, from, recordsMax, ct);
         Reset();
-        places.ForEach(place => _decoded[place.Offset] = default);
-        foreach ((PayloadDecoding found, (long offset, bool isKey)) in (await AskAsync(payloads, ct)).Zip(places))
+        _ahead = call.Rest is (var next, > 0 and var left) ? Begin(batch, next, left, ct) : null;
+        call.Places.ForEach(place => _decoded[place.Offset] = default);
+        foreach ((PayloadDecoding found, (long offset, bool isKey)) in (await AwaitAsync(call.Answer)).Zip(call.Places))
         {
             PayloadDecoding part = Checked(found);
             _decoded[offset] = isKey ? _decoded[offset] with { Key = part } : _decoded[offset] with { Value = part };
@@ -62,7 +68,7 @@ internal sealed class SchemaDecoder(SchemaAdmin registry, TextWriter error)
         static bool NamesSchema(ReadOnlySpan<byte> bytes) => SchemaKey.Read(bytes, out SchemaKey key) > 0 && key.IsPossible;
     }
 
-    private static (List<StoredPayload>, List<(long, bool)>) Collect(ConsumedBatch batch, long from, long recordsMax)
+    private Call Begin(ConsumedBatch batch, long from, long recordsMax, CancellationToken ct)
     {
         (List<StoredPayload> payloads, List<(long, bool)> places, long bytes) = ([], [], 0);
         foreach (ref readonly Record record in batch)
@@ -83,10 +89,10 @@ internal sealed class SchemaDecoder(SchemaAdmin registry, TextWriter error)
             }
             if (--recordsMax == 0 || payloads.Count >= PayloadsMax || bytes >= BytesMax)
             {
-                break;
+                return new Call(registry.DecodeAsync(payloads, ct), places, (record.Offset + 1, recordsMax));
             }
         }
-        return (payloads, places);
+        return new Call(registry.DecodeAsync(payloads, ct), places, Rest: null);
     }
 
     // The payload of a JSON schema is the producer's own text. It may have line breaks, which JSON has only between its tokens.
@@ -116,11 +122,11 @@ internal sealed class SchemaDecoder(SchemaAdmin registry, TextWriter error)
         return found with { Json = line };
     }
 
-    private async Task<IReadOnlyList<PayloadDecoding>> AskAsync(List<StoredPayload> payloads, CancellationToken ct)
+    private async Task<IReadOnlyList<PayloadDecoding>> AwaitAsync(Task<IReadOnlyList<PayloadDecoding>> answer)
     {
         try
         {
-            return await registry.DecodeAsync(payloads, ct);
+            return await answer;
         }
         catch (StreamHouseException e)
         {
@@ -134,4 +140,8 @@ internal sealed class SchemaDecoder(SchemaAdmin registry, TextWriter error)
             return [];
         }
     }
+
+    /// <param name="Rest">Where the batch goes on, and how many records are still wanted. Null at its end.</param>
+    private sealed record Call(
+        Task<IReadOnlyList<PayloadDecoding>> Answer, List<(long Offset, bool IsKey)> Places, (long From, long RecordsMax)? Rest);
 }

@@ -47,10 +47,14 @@ internal sealed class SchemaChoice(string part)
 /// <summary>The schema of keys, or of values.</summary>
 internal sealed record ChosenSchema(string Part, int Id, string? Message);
 
-/// <summary>Asks the server to encode the JSON of keys and values. It sends all lines that have arrived together, and never waits for more.</summary>
+/// <summary>
+/// Asks the server to encode the JSON of keys and values. It sends all lines that have arrived together, and never waits for more. It reads on while
+/// the server works.
+/// </summary>
 internal sealed class SchemaEncoder(SchemaAdmin registry, ChosenSchema? keys, ChosenSchema? values, TextWriter error)
 {
     private const int LinesMax = 1000;
+    private const int CallsAheadMax = 2;
     private const int WarningsMax = 10;
 
     private readonly HashSet<string> _warnings = [];
@@ -61,22 +65,21 @@ internal sealed class SchemaEncoder(SchemaAdmin registry, ChosenSchema? keys, Ch
     public async IAsyncEnumerable<IncomingRecord?> EncodeAsync(Func<long, ValueTask<bool>> advance, Func<long, IncomingRecord?> parse)
     {
         List<IncomingRecord?> waiting = [];
+        Queue<Task<IEnumerable<IncomingRecord?>>> asked = [];
         for (long line = 1; ; line++)
         {
             Task<(bool Exists, IncomingRecord? Record)> next = ReadAsync(line);
-            if (!next.IsCompletedSuccessfully || !(await next).Exists || waiting.Count == LinesMax)
+            if (waiting.Count == LinesMax || (waiting.Count > 0 && !HasLine(next)))
             {
-                Queue<PayloadEncoding> encodedKeys = await AskAsync(keys, waiting.Select(record => record?.Key));
-                Queue<PayloadEncoding> encodedValues = await AskAsync(values, waiting.Select(record => record?.Value));
-                foreach (IncomingRecord? parsed in waiting)
+                asked.Enqueue(AskAsync(waiting));
+                waiting = [];
+            }
+            while (asked.Count > CallsAheadMax || (asked.Count > 0 && !HasLine(next) && !await ArrivesBeforeAsync(next, asked.Peek())))
+            {
+                foreach (IncomingRecord? record in await asked.Dequeue())
                 {
-                    yield return parsed is not { } record ? null : record with
-                    {
-                        Key = Take(keys, record.Key, encodedKeys, record.Line),
-                        Value = Take(values, record.Value, encodedValues, record.Line),
-                    };
+                    yield return record;
                 }
-                waiting.Clear();
             }
             if (await next is not (true, var read))
             {
@@ -86,6 +89,14 @@ internal sealed class SchemaEncoder(SchemaAdmin registry, ChosenSchema? keys, Ch
         }
 
         async Task<(bool, IncomingRecord?)> ReadAsync(long line) => await advance(line) ? (true, Copy(parse(line), line)) : (false, null);
+    }
+
+    private static bool HasLine(Task<(bool Exists, IncomingRecord? Record)> read) => read is { IsCompletedSuccessfully: true, Result.Exists: true };
+
+    private static async Task<bool> ArrivesBeforeAsync(Task<(bool Exists, IncomingRecord? Record)> read, Task call)
+    {
+        await Task.WhenAny(read, call);
+        return HasLine(read);
     }
 
     // The reader reuses the memory of a line.
@@ -129,6 +140,18 @@ internal sealed class SchemaEncoder(SchemaAdmin registry, ChosenSchema? keys, Ch
             error.WriteLine($"streamctl: warning: in the {schema.Part} of line {line}, and perhaps of later lines: {warning}");
         }
         return payload.Bytes;
+    }
+
+    // The result is lazy, so that a bad line throws only after the lines before it were taken.
+    private async Task<IEnumerable<IncomingRecord?>> AskAsync(List<IncomingRecord?> lines)
+    {
+        Queue<PayloadEncoding> encodedKeys = await AskAsync(keys, lines.Select(record => record?.Key));
+        Queue<PayloadEncoding> encodedValues = await AskAsync(values, lines.Select(record => record?.Value));
+        return lines.Select(parsed => parsed is not { } record ? parsed : record with
+        {
+            Key = Take(keys, record.Key, encodedKeys, record.Line),
+            Value = Take(values, record.Value, encodedValues, record.Line),
+        });
     }
 
     // Ctrl+C does not cancel the call, because the lines that were read are still delivered.

@@ -40,12 +40,13 @@ internal sealed class AvroEncoder(long stepsLeft)
     {
         JsonElement json = AvroJson.Parse(text, JsonValues.DepthMax);
         long steps = 1_000_000 + (8L * text.Length);
-        AvroEncoder plain = new(steps), wrapped = new(steps);
+        AvroEncoder plain = new(steps);
         if (plain.Write(type, json, Dialect.Plain, 0))
         {
             doubts = plain._doubts;
             return plain._output.ToArray();
         }
+        AvroEncoder wrapped = new(steps);
         if (!plain.IsExhausted && wrapped.Write(type, json, Dialect.Wrapped, 0))
         {
             doubts = wrapped._doubts;

@@ -18,7 +18,8 @@ internal static class AvroJson
         try
         {
             Utf8JsonReader reader = new(text, new JsonReaderOptions { MaxDepth = depthMax, CommentHandling = JsonCommentHandling.Skip });
-            while (reader.Read())
+            bool mayHaveBadString = text.Contains((byte)'\\') || !System.Text.Unicode.Utf8.IsValid(text);
+            while (mayHaveBadString && reader.Read())
             {
                 if (reader.ValueIsEscaped || !System.Text.Unicode.Utf8.IsValid(reader.ValueSpan))
                 {
