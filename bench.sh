@@ -36,7 +36,7 @@
 #   cluster    a Raft cluster beside etcd and a fleet
 #   quorum     quorum topics beside JetStream and etcd; bench/quorum.sh says how to choose its rows
 #   console    the first page of the web console, and the cost of an open tab
-#   everyday   typed handlers beside Confluent.Kafka and on a queue, imports of two sizes, and the lag of 5,000 topics
+#   everyday   typed handlers beside Confluent.Kafka and on a queue, imports, streamctl's formats, and the lag of 5,000 topics
 #   checkpoints  a million rows beside pg_dump and pg_restore, and a branch beside a copy
 #   backups    5 GB beside rclone, and the memory at 1 and 10 GB; needs rclone and 21 GB of disk
 #   regions    mirrors and active-active topics beside a librdkafka loop and JetStream; bench/regions.sh says what it needs

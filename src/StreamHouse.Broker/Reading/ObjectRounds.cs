@@ -22,7 +22,6 @@ internal sealed class ObjectRounds(TieredReader tiered, FetchRequest request, in
 
     private const int RoundsMax = 64;
     private const int WishesMax = 1024;
-    private const int NeighbourDistanceMax = 32;
 
     // A response counts with the whole blocks that it uses. A small one would be full after a few small slices in large blocks.
     private const int WideBytesMin = 16 << 20;
@@ -195,26 +194,7 @@ internal sealed class ObjectRounds(TieredReader tiered, FetchRequest request, in
 
     private bool IsScattered(int index) => request.BytesMax < WideBytesMin || !(AreNeighbours(index - 1) || AreNeighbours(index));
 
-    // An object has its leader's partitions of a topic in the order of their numbers.
-    private bool AreNeighbours(int first)
-    {
-        if (first < 0 || first + 1 >= request.Partitions.Count)
-        {
-            return false;
-        }
-        (TopicPartition one, TopicPartition other) = (request.Partitions[first].Partition, request.Partitions[first + 1].Partition);
-        long distance = Math.Abs((long)one.Partition - other.Partition);
-        if (one.Topic != other.Topic || distance is 0 or > NeighbourDistanceMax)
-        {
-            return false;
-        }
-        for (int step = 1; step < distance; step++)
-        {
-            if (FindLed(new TopicPartition(one.Topic, Math.Min(one.Partition, other.Partition) + step)) is not null)
-            {
-                return false;
-            }
-        }
-        return distance == 1 || FindLed(one) is not null;
-    }
+    private bool AreNeighbours(int first) =>
+        first >= 0 && first + 1 < request.Partitions.Count
+        && Neighbours.Are(request.Partitions[first].Partition, request.Partitions[first + 1].Partition, FindLed);
 }

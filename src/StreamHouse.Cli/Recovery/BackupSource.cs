@@ -1,8 +1,13 @@
+using System.Buffers;
+using System.Runtime.InteropServices;
+using Google.Protobuf;
+using Grpc.Core;
 using StreamHouse.Broker.Recovery.Checkpoints;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Rpc.Wire;
 
 namespace StreamHouse.Cli.Recovery;
 
@@ -10,10 +15,12 @@ namespace StreamHouse.Cli.Recovery;
 internal sealed class BackupSource(RetryingCaller server, BeginBackupResponse held, TextWriter messages) : IObjectStore
 {
     private const int PartBytes = 2 << 20;
-    private const int PartsPerCollection = 16;
+
+    /// <summary>Its responses are in arrays of the pool. The generated parser would allocate a large one for each.</summary>
+    private static readonly Method<ReadBackupObjectRequest, ReadBackupObjectResponse> ReadPooled = RecoveryService.ReadBackupObject.WithResponses(
+        Marshallers.Create<ReadBackupObjectResponse>(static (_, _) => throw new NotSupportedException(), ParsePooled));
 
     private IObjectStore? _bucket;
-    private int _parts;
 
     public Guid ClusterId { get; } = Guid.Parse(held.ClusterId);
 
@@ -93,20 +100,28 @@ internal sealed class BackupSource(RetryingCaller server, BeginBackupResponse he
 
     public Task CheckAsync(CancellationToken ct) => RenewAsync(ct);
 
+    private static ReadBackupObjectResponse ParsePooled(DeserializationContext context)
+    {
+        Memory<byte> encoded = ArrayPool<byte>.Shared.Rent(context.PayloadLength).AsMemory(0, context.PayloadLength);
+        context.PayloadAsReadOnlySequence().CopyTo(encoded.Span);
+        ReadBackupObjectResponse response = new();
+        Range data = LargeField.MergeOthers(response, ReadBackupObjectResponse.DataFieldNumber, encoded.Span) ?? ..0;
+        response.Data = UnsafeByteOperations.UnsafeWrap(encoded[data]);
+        return response;
+    }
+
     private async Task<int> ReadFromServerAsync(string key, long position, Memory<byte> destination, CancellationToken ct)
     {
         int length = 0;
         for (int read = PartBytes; read == PartBytes && length < destination.Length; length += read)
         {
             ReadBackupObjectRequest request = new() { Key = key, Position = position + length, BytesMax = Math.Min(PartBytes, destination.Length - length) };
-            ReadOnlyMemory<byte> part = (await server.CallAsync(RecoveryService.ReadBackupObject, request, isRepeatable: true, ct)).Data.Memory;
+            ReadOnlyMemory<byte> part = (await server.CallAsync(ReadPooled, request, isRepeatable: true, ct)).Data.Memory;
             part.CopyTo(destination[length..]);
             read = part.Length;
-
-            // Each reply is a large array. Left alone, the runtime lets a gigabyte of them pile up. This small heap is collected quickly.
-            if (read == PartBytes && Interlocked.Increment(ref _parts) % PartsPerCollection == 0)
+            if (MemoryMarshal.TryGetArray(part, out ArraySegment<byte> rented) && rented.Count > 0)
             {
-                GC.Collect();
+                ArrayPool<byte>.Shared.Return(rented.Array!);
             }
         }
         return length;

@@ -1,3 +1,4 @@
+using System.Buffers;
 using Google.Protobuf;
 using Grpc.Core;
 using StreamHouse.Contracts;
@@ -70,10 +71,18 @@ internal sealed class RecoveryService(IBroker broker) : Rpc.V1.RecoveryService.R
         return new RenewBackupResponse();
     }
 
-    public override async Task<ReadBackupObjectResponse> ReadBackupObject(ReadBackupObjectRequest request, ServerCallContext context) => new()
+    public override async Task<ReadBackupObjectResponse> ReadBackupObject(ReadBackupObjectRequest request, ServerCallContext context)
     {
-        Data = UnsafeByteOperations.UnsafeWrap(await For(context).ReadObjectAsync(request.Key, request.Position, request.BytesMax, context.CancellationToken)),
-    };
+        IMemoryOwner<byte>? part = null;
+        ReadOnlyMemory<byte> data = await For(context).ReadObjectAsync(
+            request.Key, request.Position, request.BytesMax, Rent, context.CancellationToken);
+
+        // After a failure, the store may still write into the memory. So it does not return to the pool then.
+        context.GetHttpContext().Response.RegisterForDispose(part!);
+        return new ReadBackupObjectResponse { Data = UnsafeByteOperations.UnsafeWrap(data) };
+
+        Memory<byte> Rent(int length) => (part = MemoryPool<byte>.Shared.Rent(length)).Memory[..length];
+    }
 
     public override async Task<EndBackupResponse> EndBackup(EndBackupRequest request, ServerCallContext context)
     {

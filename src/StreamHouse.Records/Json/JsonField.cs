@@ -62,12 +62,16 @@ internal readonly struct JsonField
             throw new RecordJsonException(
                 $"'{where}' must be a string or null with encoding {(encoding == FieldEncoding.Base64 ? "base64" : "string")}.");
         }
+        if (encoding != FieldEncoding.Base64 && !_text.Span.Contains((byte)'\\'))
+        {
+            return Unquote(where);
+        }
         Utf8JsonReader reader = Open();
         if (encoding == FieldEncoding.Base64)
         {
             return reader.TryGetBytesFromBase64(out byte[]? bytes) ? bytes : throw new RecordJsonException($"'{where}' is not valid base64.");
         }
-        return reader.ValueIsEscaped ? Unescape(ref reader, where) : Unquote(where);
+        return Unescape(ref reader, where);
     }
 
     /// <summary>Decodes the value, or else its twin whose name ends with Base64.</summary>

@@ -44,7 +44,7 @@ internal static class RecordsJson
     {
         try
         {
-            return RecordFields.Read(JsonField.Whole(line), encodings, $"line {number}") with { Line = number };
+            return ReadRecord(JsonField.Whole(line), encodings, number, static number => $"line {number}") with { Line = number };
         }
         catch (JsonException e)
         {
@@ -100,9 +100,22 @@ internal static class RecordsJson
         while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
         {
             JsonField record = JsonField.TakeCurrent(array.Text, ref reader);
-            AddWithin(records, RecordFields.Read(record, encodings, $"records[{records.Count}]"), recordsMax);
+            AddWithin(records, ReadRecord(record, encodings, records.Count, static index => $"records[{index}]"), recordsMax);
         }
         return NotEmpty(records);
+    }
+
+    // Naming each field of a good record would take a quarter of the time. So only a bad one is read again with its name.
+    private static IncomingRecord ReadRecord(JsonField record, FieldEncodings encodings, long number, Func<long, string> nameOf)
+    {
+        try
+        {
+            return RecordFields.Read(record, encodings, where: "");
+        }
+        catch (RecordJsonException)
+        {
+            return RecordFields.Read(record, encodings, nameOf(number));
+        }
     }
 
     private static void AddWithin(List<IncomingRecord> records, in IncomingRecord record, int recordsMax)

@@ -96,13 +96,15 @@ internal sealed class CheckedRecovery(IBroker broker, Caller caller)
             () => recovery.ReleaseAsync(ParseId(hold), isComplete, ct));
     }
 
-    public async Task<ReadOnlyMemory<byte>> ReadObjectAsync(string key, long position, int bytesMax, CancellationToken ct)
+    /// <param name="rent">Returns memory of a length. It is not called for a request that is refused.</param>
+    public async Task<ReadOnlyMemory<byte>> ReadObjectAsync(
+        string key, long position, int bytesMax, Func<int, Memory<byte>> rent, CancellationToken ct)
     {
         IRecovery recovery = ForBackup;
-        byte[] part = position >= 0 && bytesMax > 0
-            ? GC.AllocateUninitializedArray<byte>(Math.Min(bytesMax, 2 << 20))
+        Memory<byte> part = position >= 0 && bytesMax > 0
+            ? rent(Math.Min(bytesMax, 2 << 20))
             : throw new BrokerException(BrokerErrorCode.InvalidRequest, "The position must not be negative, and the size must be positive.");
-        return part.AsMemory(0, await recovery.ReadObjectAsync(key, position, part, ct));
+        return part[..await recovery.ReadObjectAsync(key, position, part, ct)];
     }
 
     public static Guid ParseId(string text) => Guid.TryParse(text, out Guid id)

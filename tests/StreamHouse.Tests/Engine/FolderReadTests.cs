@@ -1,4 +1,7 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Async;
+using StreamHouse.Broker.Lifecycle;
+using StreamHouse.Broker.Reading;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Tests.Support;
@@ -28,6 +31,21 @@ public sealed class FolderReadTests
         });
 
     [Theory]
+    [InlineData(3, 6, 3, true)]
+    [InlineData(6, 3, 3, true)]
+    [InlineData(3, 9, 3, false)]
+    [InlineData(3, 6, 1, false)]
+    [InlineData(1, 2, 3, true)]
+    [InlineData(1, 4, 100, false)]
+    [InlineData(0, 100, 100, false)]
+    public void Partitions_are_neighbours_if_their_leader_has_none_between_them(int one, int other, int servers, bool areNeighbours)
+    {
+        TopicId topic = new(Guid.NewGuid());
+
+        Neighbours.Are(new(topic, one), new(topic, other), p => p.Partition % servers == 0 ? this : null).ShouldBe(areNeighbours);
+    }
+
+    [Theory]
     [InlineData(131_072, 0)]
     [InlineData(999, 1000)]
     public void The_manifest_of_a_thousand_partitions_stays_cached_within_the_limit(int rowsMax, int queries) => OneThread.Simulate(async () =>
@@ -42,6 +60,21 @@ public sealed class FolderReadTests
 
         again.Partitions.ShouldAllBe(partition => partition.Bytes > 0);
         listed.ShouldBe(queries);
+    });
+
+    [Fact]
+    public void Retention_asks_for_the_oldest_slices_of_many_partitions_together() => OneThread.Simulate(async () =>
+    {
+        await using EngineRig rig = await EngineRig.StartAsync();
+        await FillAsync(rig, partitions: 300, valueBytes: 10);
+        List<string> calls = [];
+        rig.Metadata.OnCall = calls.Add;
+
+        await new RetentionWorker(
+            new LocalLogDirectory(rig.Broker.Engine.Led), rig.Broker.Engine.Core.Ports.Metadata, new LifecycleOptions(), OneThread.Clock!,
+            rig.Broker.Engine.Core.Ports.Metrics, NullLogger<RetentionWorker>.Instance).RunOnceAsync(default);
+
+        calls.Where(call => call.StartsWith("ListSegment", StringComparison.Ordinal)).ShouldBe(["ListSegmentPagesAsync", "ListSegmentPagesAsync"]);
     });
 
     [Fact]

@@ -31,6 +31,23 @@ public class RetentionWorkerTests
     }
 
     [Fact]
+    public async Task Among_many_partitions_only_those_with_an_expired_slice_lose_records()
+    {
+        await using LifecycleRig rig = await LifecycleRig.StartAsync();
+        List<LedPartition> led = [];
+        for (int i = 0; i < 6; i++)
+        {
+            led.Add(Led(await RunAsync(rig, $"t{i}", 0, 10), i % 2 == 0 ? OneMinute : TopicConfig.Default, 10));
+        }
+        Directory logs = new([.. led]);
+
+        rig.Clock.Advance(TimeSpan.FromMinutes(2));
+        await Worker(rig, logs).RunOnceAsync(LifecycleRig.Ct);
+
+        logs.Told.ShouldBe([(led[0].Partition, 10), (led[2].Partition, 10), (led[4].Partition, 10)]);
+    }
+
+    [Fact]
     public async Task A_pass_logs_one_line_for_all_partitions()
     {
         await using LifecycleRig rig = await LifecycleRig.StartAsync();

@@ -77,7 +77,7 @@ public sealed class MergerTests
 
         (await rig.EndsAsync(topic)).ShouldBe([9, 10]);
         (rig.Objects.Stored.Reads - gets).ShouldBeLessThanOrEqualTo(objects);
-        rig.Metadata.OnCall = name => name.ShouldNotBe(nameof(IMergeStore.ListSmallSlicesAsync));
+        rig.Metadata.OnCall = name => name.ShouldNotContain("Slices");
         await rig.MergeAsync();
     }
 

@@ -24,6 +24,21 @@ public abstract class MergeStoreContract : MetadataStoreContract
         (await Store.ListPendingDeletesAsync(-Minute, 9, Ct)).Select(o => o.ObjectId).ShouldBe(objects[..2], ignoreOrder: true);
     }
 
+    [Fact]
+    public async Task A_shared_listing_gives_each_partition_its_own_start_and_limit()
+    {
+        Lease[] leases = await LedPartitionsAsync(3);
+        await CommitRunAsync(leases[0], 0, 10, 20, 30, 40);
+        await CommitRunAsync(leases[1], 0, 10, 20, 30);
+        await Store.AdvanceLogStartAsync(leases[1].Partition, Id(1), leases[1].Epoch, 10, Ct);
+
+        IReadOnlyList<SmallSlice> found = await Store.ListSlicesFromAsync(
+            [new(leases[0].Partition, 5), new(leases[1].Partition, 0), new(leases[2].Partition, 0)], limit: 2, Ct);
+
+        found.Select(s => (s.Row.Partition.Partition, s.Row.BaseOffset, s.HasProducerState))
+            .ShouldBe([(0, 10, false), (0, 20, false), (1, 10, false), (1, 20, true)], ignoreOrder: true);
+    }
+
     [Theory]
     [InlineData("pruned")]
     [InlineData("merged")]

@@ -58,6 +58,18 @@ public sealed class SchemaRecordTests : SchemaCommandRig
     }
 
     [Fact]
+    public async Task Lines_after_a_bad_one_are_not_written_although_they_were_encoded_ahead()
+    {
+        await RegisterAsync("orders-value", Avro("Order", Id));
+        IEnumerable<string> lines = Enumerable.Range(1, 6000).Select(n => n == 2500 ? "{}" : $$"""{"id":{{n}}}""");
+
+        CommandRun run = await RunAsync("produce orders --value-schema orders-value", string.Join('\n', lines), ExitCode.Usage);
+
+        run.Error.ShouldContain("The value of line 2500 does not fit");
+        (await StoredAsync()).Count.ShouldBe(2499);
+    }
+
+    [Fact]
     public async Task Json_output_keeps_the_stored_bytes_and_can_be_imported()
     {
         int key = await RegisterAsync("k", new(SchemaType.Json, """{"type":"object"}"""));
