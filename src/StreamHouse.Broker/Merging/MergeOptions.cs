@@ -12,7 +12,7 @@ public sealed record MergeOptions
     [Range(typeof(TimeSpan), "00:00:00.01", "1.00:00:00")]
     public TimeSpan Interval { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>Fewest new objects that are worth a merge. 2 to 500.</summary>
+    /// <summary>Fewest new objects that are worth a merge, unless they fill the memory. 2 to 500.</summary>
     [Range(2, 500)]
     public int ObjectsMin { get; init; } = 32;
 

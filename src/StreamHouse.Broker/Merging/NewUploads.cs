@@ -22,7 +22,7 @@ internal sealed class NewUploads(MergeOptions options, RecentUploads recent, lon
     public void Add(SegmentObject? stored)
     {
         (int copyBytes, bool needsTails) = stored is null ? default : recent.Add(stored);
-        long copied = Interlocked.Add(ref _copyBytes, copyBytes);
+        long copied = Interlocked.Add(ref _copyBytes, needsTails ? 0 : copyBytes);
         int objects = Interlocked.Increment(ref _objects);
 
         // Every later upload displaces such slices too. Very large ones do not count, because a merge of two gains too little.

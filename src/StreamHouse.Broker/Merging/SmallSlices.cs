@@ -38,7 +38,7 @@ internal sealed class SmallSlices(MergeLevel level, int expectedRows, MergeOptio
             foreach (Listing listing in listings)
             {
                 MergedPartition partition = listing.Partition;
-                List<SmallSlice> small = pages?[partition.Writer.Partition] is { } page && page.Count() < _sharedPageRows
+                IReadOnlyList<SmallSlice> small = pages?[partition.Writer.Partition] is { } page && page.Count() < _sharedPageRows
                     ? Note(listing, SmallOnesOf(partition, page))
                     : await ListAloneAsync(listing with { HasOnlyUploads = false }, ct);
 
@@ -58,14 +58,6 @@ internal sealed class SmallSlices(MergeLevel level, int expectedRows, MergeOptio
         }
         return ColdObjects.Awaits(partition.Writer.Config, ports.Objects.ColdChargeMin) ? options.LargeSliceBytes : options.FinalSliceBytes;
     }
-
-    // A slice between two large ones can never grow, so its copy would gain nothing.
-    private static List<SmallSlice> WithoutLoners(IReadOnlyList<SmallSlice> small, long end) =>
-    [
-        .. small.Where((slice, i) => slice.Row.EndOffset >= end
-            || (i > 0 && small[i - 1].Row.EndOffset == slice.Row.BaseOffset)
-            || (i + 1 < small.Count && small[i + 1].Row.BaseOffset == slice.Row.EndOffset)),
-    ];
 
     // Retention may have removed merged slices, so they are counted again before their number starts the last level.
     private bool NeedsOnlyUploads(MergedPartition partition) =>
@@ -91,16 +83,15 @@ internal sealed class SmallSlices(MergeLevel level, int expectedRows, MergeOptio
         }
     }
 
-    private async Task<List<SmallSlice>> ListAloneAsync(Listing listing, CancellationToken ct) => Note(
+    private async Task<IReadOnlyList<SmallSlice>> ListAloneAsync(Listing listing, CancellationToken ct) => Note(
         listing,
         await ports.Metadata.ListSmallSlicesAsync(listing.Start.Partition, listing.Start.Offset, LargeBytesOf(listing.Partition), PageRows, ct));
 
-    private List<SmallSlice> Note(Listing listing, IReadOnlyList<SmallSlice> page)
+    private IReadOnlyList<SmallSlice> Note(Listing listing, IReadOnlyList<SmallSlice> small)
     {
         MergedPartition partition = listing.Partition;
-        bool isFull = page.Count == PageRows;
-        long end = isFull ? page[^1].Row.EndOffset : listing.End;
-        List<SmallSlice> small = WithoutLoners(page, end);
+        bool isFull = small.Count == PageRows;
+        long end = isFull ? small[^1].Row.EndOffset : listing.End;
         if (!listing.HasOnlyUploads)
         {
             partition.Cursor = small.Count > 0 ? small[0].Row.BaseOffset : end;
@@ -110,7 +101,7 @@ internal sealed class SmallSlices(MergeLevel level, int expectedRows, MergeOptio
         {
             partition.UploadsCursor = small.Where(s => s.Level == MergeLevel.Uploaded).Select(s => s.Row.BaseOffset).FirstOrDefault(end);
             partition.ListedEnd = listing.End;
-            partition.MayBeBehind = isFull && page.Any(s => !s.HasProducerState);
+            partition.MayBeBehind = isFull && small.Any(s => !s.HasProducerState);
             HasFullPage |= partition.MayBeBehind;
         }
         return small;

@@ -26,7 +26,8 @@ internal static class S3Errors
 
     /// <summary>Whether the store may have refused a body for lacking its hash. A bucket's policy can demand one, and names no cause.</summary>
     public static bool MayWantSignature(AmazonS3Exception e) =>
-        e.ErrorCode is "AccessDenied" or "XAmzContentSHA256Mismatch" || Mentions(e, "x-amz-content-sha256") || Mentions(e, "UNSIGNED-PAYLOAD");
+        e.StatusCode == HttpStatusCode.Forbidden
+            || e.ErrorCode == "XAmzContentSHA256Mismatch" || Mentions(e, "x-amz-content-sha256") || Mentions(e, "UNSIGNED-PAYLOAD");
 
     /// <summary>Returns null for an error that neither the store nor the network caused, or that is explained already.</summary>
     public static ObjectStoreException? Explain(Exception e, string verb, string name, S3StoreOptions options, CancellationToken ct)

@@ -22,21 +22,19 @@ public sealed class MergeCostTests
     };
 
     [Fact]
-    public async Task Slices_that_are_large_enough_to_read_stay_and_so_does_a_small_one_between_them()
+    public async Task Slices_that_are_large_enough_to_read_stay()
     {
         await using EngineRig rig = await EngineRig.StartAsync(ByHand);
         TopicDescription topic = await rig.CreateTopicAsync("t", 1, Durability.Object);
-        foreach (string value in (string[])[Large, Large, "v", Large, "v", "v", Large, Large])
+        foreach (string value in (string[])[Large, Large, "v", "v", Large, Large])
         {
             await rig.FillAsync(topic, 1, value);
         }
         int puts = rig.Objects.Puts;
-        string lonerKey = (await rig.RowsAsync(topic))[2].Key;
 
         await rig.MergeAsync();
 
-        (await rig.EndsAsync(topic)).ShouldBe([1, 2, 3, 4, 6, 7, 8]);
-        (await rig.RowsAsync(topic))[2].Key.ShouldBe(lonerKey);
+        (await rig.EndsAsync(topic)).ShouldBe([1, 2, 4, 5, 6]);
         rig.Objects.Puts.ShouldBe(puts + 1);
     }
 
@@ -52,7 +50,8 @@ public sealed class MergeCostTests
             await UploadAsync(rig, topic, _ => new string((char)('a' + round), 120_000));
         }
 
-        await Eventually.TrueAsync(async () => (await rig.RowsAsync(topic, 7)).Count == 2);
+        // The ninth upload starts the merge, perhaps before its own commit.
+        await Eventually.TrueAsync(async () => (await rig.RowsAsync(topic, 7))[0].EndOffset >= 7);
         rig.Objects.Stored.Reads.ShouldBe(gets);
         await rig.CollectAsync();
         await rig.RestartAsync();

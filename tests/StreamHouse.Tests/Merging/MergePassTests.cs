@@ -43,6 +43,31 @@ public sealed class MergePassTests
     }
 
     [Fact]
+    public async Task Small_slices_between_large_ones_end_in_no_object_with_another_retention()
+    {
+        await using EngineRig rig = await EngineRig.StartAsync(ByHand);
+        TopicDescription kept = await rig.CreateTopicAsync("kept", 1, Durability.Object, ("retention.ms", "-1"));
+        TopicDescription brief = await rig.CreateTopicAsync("brief", 1, Durability.Object, ("retention.ms", "86400000"));
+        TopicDescription other = await rig.CreateTopicAsync("other", 1, Durability.Object);
+        string large = new('x', 600_000);
+        foreach (string value in (string[])[large, "v", "v", large])
+        {
+            await rig.FillAsync(kept, 1, value);
+            await rig.FillAsync(brief, 1, value);
+        }
+
+        // The third topic starts the last level.
+        for (int round = 0; round < 4; round++)
+        {
+            await rig.FillAsync(other, 3);
+            await rig.MergeAsync();
+        }
+
+        (await rig.EndsAsync(other))[0].ShouldBe(8);
+        (await rig.RowsAsync(kept))[1].Key.ShouldNotBe((await rig.RowsAsync(brief))[1].Key);
+    }
+
+    [Fact]
     public async Task The_slices_before_a_missing_object_are_merged()
     {
         await using EngineRig rig = await EngineRig.StartAsync(ByHand);

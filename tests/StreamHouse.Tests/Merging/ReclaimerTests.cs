@@ -209,11 +209,12 @@ public sealed class ReclaimerTests
     [InlineData(true)]
     public async Task An_object_that_is_moved_and_deleted_during_a_merge_or_a_compaction_is_not_damaged(bool compacts)
     {
-        await using EngineRig rig = await EngineRig.StartAsync(CompactionRig.ByHand);
+        await using EngineRig rig = await EngineRig.StartAsync(
+            CompactionRig.ByHand with { Merging = ByHand.Merging with { MemoryBytesMax = 2 << 20 }, Tail = ByHand.Tail });
         TopicDescription topic = await rig.CreateCompactedAsync();
 
-        // The merger keeps no copy of so large an upload.
-        await rig.WriteAsync(topic, $"a={Large}{Large}{Large}", "b=1", "c=1");
+        // With these limits, neither a copy nor the tail keeps so large a slice.
+        await rig.WriteAsync(topic, $"a={Large}", "b=1", "c=1");
         SegmentRow first = (await rig.RowsAsync(topic))[0];
         rig.Objects.BeforeRead = async () =>
         {

@@ -56,7 +56,7 @@ public sealed class S3SignatureTests : IDisposable
     public async Task A_refusal_with_another_cause_is_reported_and_changes_nothing()
     {
         _store.Allows = _ => false;
-        (await Should.ThrowAsync<AmazonS3Exception>(PutAsync)).ErrorCode.ShouldBe("AccessDenied");
+        (await Should.ThrowAsync<AmazonS3Exception>(PutAsync)).StatusCode.ShouldBe(HttpStatusCode.Forbidden);
 
         _store.Allows = _ => true;
         await PutAsync();
@@ -89,9 +89,7 @@ public sealed class S3SignatureTests : IDisposable
         {
             (await request.Content!.ReadAsByteArrayAsync(cancellationToken)).Length.ShouldBe(1000);
             AreSigned.Add(request.Headers.GetValues("x-amz-content-sha256").Single() != "UNSIGNED-PAYLOAD");
-            return Allows(AreSigned[^1])
-                ? new(HttpStatusCode.OK)
-                : new(HttpStatusCode.Forbidden) { Content = new StringContent("<Error><Code>AccessDenied</Code><Message>No</Message></Error>") };
+            return new(Allows(AreSigned[^1]) ? HttpStatusCode.OK : HttpStatusCode.Forbidden);
         }
     }
 }
