@@ -21,8 +21,9 @@ internal sealed class OutgoingBatches(TopicDescription topic) : IDisposable
     /// <summary>Number of records.</summary>
     public int Count => _places.Count;
 
-    /// <summary>Returns the line of a record, or 0 if the body has no lines.</summary>
-    public long LineOf(int record) => _places[record].Line;
+    /// <summary>Returns the line of the first record that was refused for its own sake, or 0 if the body has no lines.</summary>
+    public long FindRefusedLine(AppendResult[] results) => _places.Find(place => results[place.Batch] is { Error: not BrokerErrorCode.None } result
+        && result.InvalidRecords?.Any(invalid => invalid.Index == place.Index) != false).Line;
 
     public void Add(in IncomingRecord record, int partition, long nowMs)
     {

@@ -68,7 +68,7 @@ internal sealed class ProduceEndpoint(
             }
             Array.ForEach(results, static r => r.Timing?.Answered());
             code = Array.Find(results, r => r.Error != BrokerErrorCode.None).Error;
-            return Answer(context, topic, batches, batches.Outcomes(broker, results), Array.Find(results, r => r.Error != BrokerErrorCode.None));
+            return Answer(context, topic, batches, batches.Outcomes(broker, results), results);
         }
         catch (BrokerException e)
         {
@@ -140,15 +140,16 @@ internal sealed class ProduceEndpoint(
     private static ReadOnlyMemory<byte> TextOf(ReadOnlyMemory<byte> body) => TextInput.ToUtf8(body, isLenient: true);
 
     private static IResult Answer(
-        HttpContext context, TopicDescription topic, OutgoingBatches batches, RecordOutcome[] outcomes, in AppendResult refused)
+        HttpContext context, TopicDescription topic, OutgoingBatches batches, RecordOutcome[] outcomes, AppendResult[] results)
     {
+        AppendResult refused = Array.Find(results, static r => r.Error != BrokerErrorCode.None);
         if (refused.Error == BrokerErrorCode.None)
         {
             return Results.Json(new ProduceAnswer(topic.Name, outcomes), ApiJson.Context.ProduceAnswer);
         }
         int failed = outcomes.Count(o => o.Code is not null);
-        string line = batches.LineOf(Array.FindIndex(outcomes, o => o.Code is not null)) is > 0 and var first
-            ? $" The first is in line {first}. Records written: {outcomes.Length - failed}." : "";
+        string line = batches.FindRefusedLine(results) is > 0 and var first
+            ? $" The first cause is in line {first}. Records written: {outcomes.Length - failed}." : "";
         Problem problem = Problem.Of(
             context, refused.Error,
             $"{failed} of {outcomes.Length} records were not acknowledged: {refused.Message}{line}") with { Records = outcomes };
