@@ -43,7 +43,9 @@ public interface IObjectStore
     Task PutColdAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct) =>
         PutAsync(key, content, progress, ct);
 
-    /// <summary>The time for which the store charges an object of <see cref="PutColdAsync"/>, even if it is deleted sooner. Zero without a class.</summary>
+    /// <summary>
+    /// The time for which the store charges an object of <see cref="PutColdAsync"/>, even if it is deleted sooner. Zero without such a class.
+    /// </summary>
     TimeSpan ColdChargeMin => TimeSpan.Zero;
 
     /// <summary>Whether a read of this range will probably cost no request.</summary>

@@ -136,7 +136,7 @@ internal sealed class S3Writer(
         },
         ct);
 
-    /// <summary>Sends a range of an object. A checksum and a signature cost processor time, so they are added after the store has demanded them.</summary>
+    /// <summary>Sends a range of an object. A checksum and a signature cost processor time, so the store must demand them first.</summary>
     private async Task<T> SendAsync<T>(
         Write write, long start, long length, Func<Body, CancellationToken, Task<T>> request, CancellationToken ct, bool triesSignature = false)
     {
