@@ -1,6 +1,9 @@
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Broker.Producers;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
 using StreamHouse.Simulation.Actors;
 using StreamHouse.Simulation.World;
 using StreamHouse.Simulation.World.Metadata;
@@ -167,6 +170,24 @@ internal sealed class ManifestWatch(SimWorld world, LogModel model)
         }
         _states[slice.Partition] = state with { End = slice.EndOffset };
         CheckRecords(commit.Key, commit.Bytes, slice);
+        if (slice.ByReference)
+        {
+            CheckProducers(commit.Key, slice);
+        }
+    }
+
+    // A missing producer would otherwise show only if the next leader gets a retry of exactly that batch.
+    private void CheckProducers(string key, SliceCommit slice)
+    {
+        IReadOnlyList<ProducerEntry> known = ProducerSnapshot.TryDecode(slice.Producers)!.Producers;
+        for (RecordBatchWalker batches = new(world.Bucket.Find(key)!.Bytes.AsSpan((int)slice.Position, (int)slice.Length)); batches.Read();)
+        {
+            long producer = batches.Current.ProducerId;
+            if (batches.Current.HasProducerId && known.All(entry => entry.ProducerId != producer))
+            {
+                throw new InvariantException($"{slice.Partition}: the slice at {slice.BaseOffset} lacks the state of its producer {producer}.");
+            }
+        }
     }
 
     private void CheckRecords(string key, long bytes, SliceCommit slice, bool mayBeTrimmed = false)
