@@ -3,12 +3,13 @@
 #   eng/s3-server.sh start DIR PORT   starts it and prints the environment variables for its clients. It has no buckets yet
 #   eng/s3-server.sh start DIR PORT PEM   the same with HTTPS. The file has the key and the certificate
 #   eng/s3-server.sh collect DIR      frees the memory of large objects that were deleted
+#   eng/s3-server.sh purge DIR BUCKET deletes a bucket, and frees its memory
 #   eng/s3-server.sh stop DIR         stops its processes and deletes DIR
 # Needs Debian's packages ceph-mon, ceph-osd, ceph-common and radosgw. Installs them if it runs as root.
 set -euo pipefail
 . "$(dirname "$0")/harness.sh"
 
-usage() { sed -n '2,7p' "$0" >&2; exit 2; }
+usage() { sed -n '2,8p' "$0" >&2; exit 2; }
 [ $# -ge 2 ] || usage
 command=$1
 dir=$2
@@ -155,6 +156,7 @@ case $command in
     start
     ;;
   collect) radosgw-admin -c "$dir/ceph.conf" --admin-socket "" gc process --include-all ;;
+  purge) radosgw-admin -c "$dir/ceph.conf" --admin-socket "" bucket rm --bucket "${3:?}" --purge-objects --bypass-gc ;;
   stop) stop ;;
   *) usage ;;
 esac

@@ -73,10 +73,15 @@ def serve_cluster(tools: Path, checkout: Path, *, is_secure: bool) -> AbstractCo
     return serve_all(tools, checkout, nodes, is_secure)
 
 
-def serve_agent(tools: Path, checkout: Path, *own: str, is_secure: bool) -> AbstractContextManager[Server]:
+@contextmanager
+def serve_agent(tools: Path, checkout: Path, *own: str, is_secure: bool) -> Iterator[Server]:
     """One agent with a database and a bucket of its own, in the stores that bench/against.sh has started."""
     name, url = f"bench{uuid4().hex}", urlsplit(os.environ["BENCH_DATABASE"])
     subprocess.run(["psql", "-q", url.geturl(), "-c", f"CREATE DATABASE {name}"], check=True)
     settings = ["Mode=Distributed", "Cluster:AgentId=agent", f"Peers:Port={free_ports(1)[0]}"]
     settings += [f"Postgres:Url={url._replace(path=name).geturl()}", f"S3:Bucket={name}", "S3:CreateBucket=true"]
-    return serve(tools, checkout, *settings, *own, is_secure=is_secure)
+    with serve(tools, checkout, *settings, *own, is_secure=is_secure) as server:
+        yield server
+
+    # The S3 server keeps its objects in memory, which three rounds would fill.
+    subprocess.run(["eng/s3-server.sh", "purge", tools / "s3", name], check=True)
