@@ -254,24 +254,33 @@ internal sealed partial class TopicProducer(ProducerCore core, string name)
         }
     }
 
-    private void FailLine(StreamHouseException error)
+    private int CountLine()
     {
         lock (_gate)
         {
-            while (_line.TryDequeue(out PendingRecord? record))
+            return _line.Count;
+        }
+    }
+
+    private void FailLine(StreamHouseException error, int recordsMax = int.MaxValue)
+    {
+        lock (_gate)
+        {
+            while (recordsMax-- > 0 && _line.TryDequeue(out PendingRecord? record))
             {
                 record.Fail(error);
             }
         }
     }
 
-    /// <summary>Looks up the topic. Returns when it is known, or when no record is left in the line.</summary>
+    /// <summary>Looks up the topic. Returns when it is known, when it was refused, or when no record is left in the line.</summary>
     private async Task ResolveAsync()
     {
         Backoff backoff = core.NewBackoff();
         StreamHouseException? last = null;
         while (Remaining() is { } remaining)
         {
+            int asking = CountLine();
             try
             {
                 await RefreshAsync(remaining < core.Options.RequestTimeout ? remaining : core.Options.RequestTimeout).OffContext();
@@ -288,7 +297,8 @@ internal sealed partial class TopicProducer(ProducerCore core, string name)
             }
             catch (StreamHouseException e)
             {
-                FailLine(e);
+                // The topic or a right may have been created after this lookup, so later records get their own.
+                FailLine(e, asking);
                 return;
             }
             catch (OperationCanceledException)

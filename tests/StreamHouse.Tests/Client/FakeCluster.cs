@@ -44,6 +44,9 @@ internal sealed class FakeCluster : IClientTransport
     /// <summary>The error of all unary calls, or null.</summary>
     public StreamHouseException? CallError { get; set; }
 
+    /// <summary>The errors of unary calls wait for it.</summary>
+    public Task RefusalsArrive { get; set; } = Task.CompletedTask;
+
     /// <summary>An exception that no caller expects. The next request throws it.</summary>
     public Exception? Bug { get; set; }
 
@@ -100,8 +103,14 @@ internal sealed class FakeCluster : IClientTransport
         }
         catch (StreamHouseException e)
         {
-            return Task.FromException<TResponse>(e);
+            return RefuseAsync<TResponse>(e);
         }
+    }
+
+    private async Task<TResponse> RefuseAsync<TResponse>(StreamHouseException error)
+    {
+        await RefusalsArrive;
+        throw error;
     }
 
     public Task<ProduceOutcome> ProduceAsync(in ProduceCall call)

@@ -210,6 +210,25 @@ public sealed class ProducerRetryTests
     }
 
     [Fact]
+    public void Record_for_a_new_topic_does_not_fail_with_a_lookup_from_before_its_creation()
+    {
+        ProducerRig rig = new();
+        rig.Time.Run(() =>
+        {
+            TaskCompletionSource arrival = new();
+            rig.Cluster.RefusalsArrive = arrival.Task;
+            Task early = rig.Producer.SendAsync("new", default, "early"u8).AsTask();
+            rig.Cluster.Topics["new"] = 1;
+            Task<RecordMetadata> late = rig.Producer.SendAsync("new", default, "late"u8).AsTask();
+
+            arrival.SetResult();
+
+            Should.Throw<StreamHouseException>(() => rig.Time.Await(early)).Code.ShouldBe(StreamHouseErrorCode.UnknownTopic);
+            rig.Time.Await(late).Offset.ShouldBe(0);
+        });
+    }
+
+    [Fact]
     public void Refused_batch_fails_alone_and_those_behind_it_are_delivered()
     {
         ProducerRig rig = new(new ProducerOptions { BatchRecordsMax = 1 });
