@@ -12,7 +12,7 @@ public static class SyncingThread
     private static readonly Collector Context = new();
 
     [ThreadStatic]
-    private static Queue<(SendOrPostCallback Callback, object? State)>? _collected;
+    private static Queue<(SendOrPostCallback Callback, object? State)>? _collected, _spare;
 
     /// <summary>Whether this thread collects continuations. Long work must leave it.</summary>
     public static bool IsCurrent => _collected is not null;
@@ -43,13 +43,14 @@ public static class SyncingThread
         }
     }
 
-    /// <summary>Runs one step of a dedicated thread, and then the continuations that it has collected.</summary>
+    /// <summary>Runs one step, and then the continuations that it has collected. The thread collects none afterwards.</summary>
     public static T Run<T>(Func<T> step)
     {
         ArgumentNullException.ThrowIfNull(step);
-        _collected ??= new();
+        _collected = _spare ??= new();
         T result = step();
         RunCollected();
+        _collected = null;
         return result;
     }
 

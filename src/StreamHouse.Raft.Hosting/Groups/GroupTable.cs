@@ -135,6 +135,14 @@ internal sealed class GroupTable(Dictionary<long, StoredGroup> stored) : IGroupI
         }
     }
 
+    public void OnFrameEnd()
+    {
+        foreach (Worker worker in _workers)
+        {
+            worker.TakeUp(mayRunHere: true);
+        }
+    }
+
     public void OnPeerChanged(NodeId peer) => Array.ForEach(_workers, w => w.OnPeerChanged(peer));
 
     public void OnAdmitted() => Array.ForEach(_workers, w => w.OnPeerChanged(null));

@@ -8,7 +8,8 @@ namespace StreamHouse.Raft.Hosting.Groups;
 /// <summary>A thread that runs a share of the groups.</summary>
 /// <remarks>
 /// A round takes all waiting work, drives each replica that the work has touched once, and then hands over one batch of records and one frame
-/// for each peer. Replicas without work cost nothing.
+/// for each peer. Replicas without work cost nothing. On a managed host, the thread that brings a little work to a waiting worker runs that round
+/// itself, because waking the worker would cost more.
 /// </remarks>
 internal sealed class Worker
 {
@@ -26,6 +27,10 @@ internal sealed class Worker
 
     /// <summary>An idle worker frees the lists that a burst has grown beyond this capacity.</summary>
     private const int KeptCapacityMax = 256;
+
+    /// <summary>The most work that another thread does for the worker. A link or the log waits meanwhile.</summary>
+    private const int GuestWorkMax = 8;
+    private const int GuestBytesMax = 32 << 10;
 
     private readonly Lock _lock = new();
     private readonly IHostLoop _loop;
@@ -95,11 +100,39 @@ internal sealed class Worker
         }
     }
 
-    public void OnMessage(Replica replica, in Message message, int bytes) => TryPost(new(WorkKind.Message, replica, null, message), bytes);
+    /// <summary>Queues a message until <see cref="TakeUp"/>.</summary>
+    public void OnMessage(Replica replica, in Message message, int bytes) => TryQueue(new(WorkKind.Message, replica, null, message), bytes);
 
-    public void OnNudge(Replica replica, NodeId from) => TryPost(new(WorkKind.Nudge, replica, null, new() { From = from.Replica }), bytes: 1);
+    /// <summary>Queues a nudge until <see cref="TakeUp"/>.</summary>
+    public void OnNudge(Replica replica, NodeId from) => TryQueue(new(WorkKind.Nudge, replica, null, new() { From = from.Replica }), bytes: 1);
 
-    public void OnDurable(WriteBatch batch) => TryPost(new(WorkKind.Durable, null, batch));
+    public void OnDurable(WriteBatch batch)
+    {
+        bool mayRunHere = batch.Writes.Count <= GuestWorkMax && Context.Log.QueuedBytes == 0;
+        TryQueue(new(WorkKind.Durable, null, batch));
+        TakeUp(mayRunHere);
+    }
+
+    /// <summary>Makes sure that the queued work gets its round. The caller must hold no lock.</summary>
+    public void TakeUp(bool mayRunHere)
+    {
+        bool isLittle;
+        lock (_lock)
+        {
+            if (_inbox.Count == 0)
+            {
+                return;
+            }
+            isLittle = _inbox.Count <= GuestWorkMax && _inboxBytes <= GuestBytesMax && _changedPeers.Count == 0 && !_isTickDue;
+        }
+
+        // The state machine of another host may be slow, and would keep a link from reading heartbeats.
+        bool runsHere = mayRunHere && isLittle && Context.IsManaged;
+        if (Interlocked.Exchange(ref _isWaiting, false) && !(runsHere && _loop.TryStepHere() && TryWait()))
+        {
+            _loop.Wake();
+        }
+    }
 
     /// <param name="peer">Null stands for all peers.</param>
     public void OnPeerChanged(NodeId? peer)
@@ -138,8 +171,15 @@ internal sealed class Worker
         Close();
     }
 
+    private bool TryPost(in Work work)
+    {
+        bool isQueued = TryQueue(work);
+        Signal();
+        return isQueued;
+    }
+
     /// <param name="bytes">The size of work from the network, which may be dropped. Other work has bounds of its own.</param>
-    private bool TryPost(in Work work, int bytes = 0)
+    private bool TryQueue(in Work work, int bytes = 0)
     {
         lock (_lock)
         {
@@ -150,9 +190,8 @@ internal sealed class Worker
             _inboxBytes += bytes > 0 ? bytes + WorkOverheadBytes : 0;
             EntrySlab.RetainAll(work.Message.Entries.Span);
             _inbox.Add(work);
+            return true;
         }
-        Signal();
-        return true;
     }
 
     // Call it after releasing the lock. The woken thread often takes this one's core at once, and needs the lock first.
@@ -231,13 +270,26 @@ internal sealed class Worker
         }
     }
 
+    /// <summary>Returns false if there is work.</summary>
+    private bool TryWait()
+    {
+        lock (_lock)
+        {
+            bool waits = _isStopped || (_inbox.Count == 0 && _changedPeers.Count == 0 && !_isTickDue);
+            if (waits)
+            {
+                _isWaiting = true;
+            }
+            return waits;
+        }
+    }
+
     private bool TryTake(out NodeId?[] changedPeers, out bool isTickDue)
     {
         lock (_lock)
         {
-            if (_isStopped || (_inbox.Count == 0 && _changedPeers.Count == 0 && !_isTickDue))
+            if (TryWait())
             {
-                _isWaiting = true;
                 (changedPeers, isTickDue) = ([], false);
                 return false;
             }

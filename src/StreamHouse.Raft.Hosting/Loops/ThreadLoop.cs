@@ -6,6 +6,7 @@ namespace StreamHouse.Raft.Hosting.Loops;
 internal sealed class ThreadLoop(string name, Func<TimeSpan> step) : IHostLoop
 {
     private readonly object _lock = new();
+    private readonly Lock _stepping = new();
 
     // It wakes a thread with fewer context switches than the lock does, but has no timeout.
     private readonly ThreadSemaphore _parking = ThreadSemaphore.ForThisSystem();
@@ -35,18 +36,46 @@ internal sealed class ThreadLoop(string name, Func<TimeSpan> step) : IHostLoop
         _parking.Release();
     }
 
+    public bool TryStepHere()
+    {
+        if (!_stepping.TryEnter())
+        {
+            return false;
+        }
+        try
+        {
+            bool steps = !_isStopped;
+            if (steps)
+            {
+                step();
+            }
+            return steps;
+        }
+        finally
+        {
+            _stepping.Exit();
+        }
+    }
+
     public void Stop()
     {
         _isStopped = true;
         Wake();
         _thread?.Join();
+
+        // Another thread may still run a step.
+        _stepping.EnterScope().Dispose();
     }
 
     private void Run()
     {
         while (!_isStopped)
         {
-            TimeSpan delay = step();
+            TimeSpan delay;
+            lock (_stepping)
+            {
+                delay = step();
+            }
             if (delay != TimeSpan.Zero)
             {
                 Wait(delay);

@@ -8,6 +8,9 @@ internal interface IGroupInbox
 
     void OnNudge(long group, NodeId from);
 
+    /// <summary>Lets the groups work on the messages and nudges so far. The caller must hold no lock, because it may do that work itself.</summary>
+    void OnFrameEnd();
+
     /// <summary>The peer has become reachable or unreachable, or messages to it may have been lost.</summary>
     void OnPeerChanged(NodeId peer);
 

@@ -273,6 +273,19 @@ internal sealed class PeerNetwork(
             return false;
         }
         peer?.Liveness.OnFrame();
+        try
+        {
+            DispatchItems(from, ref reader);
+        }
+        finally
+        {
+            groups.OnFrameEnd();
+        }
+        return true;
+    }
+
+    private void DispatchItems(NodeId from, ref FrameReader reader)
+    {
         while (reader.RemainingBytes is var before and > 0)
         {
             ItemKind kind = reader.ReadKind();
@@ -301,7 +314,6 @@ internal sealed class PeerNetwork(
                 EntrySlab.ReleaseAll(message.Entries.Span);
             }
         }
-        return true;
     }
 
     private void OnHeartbeat(NodeId from, Heartbeat heartbeat)

@@ -35,6 +35,26 @@ public sealed class ManagedHostTests : IAsyncLifetime
         _hosts[3].Peers.ShouldBeEmpty();
     }
 
+    [Theory]
+    [InlineData(1, "raft log")]
+    [InlineData(2, "raft stream")]
+    public async Task Thread_that_completes_a_lone_write_applies_it_without_waking_the_worker(int voters, string thread)
+    {
+        ReplicaId[] founders = [.. Enumerable.Range(1, voters).Select(node => Id(node))];
+        Tail[] tails = [.. Enumerable.Range(1, voters).Select(node => _hosts.Run(node, founders))];
+        await Eventually.TrueAsync(() => tails.Any(tail => tail.LeadsTerm > 0), "a replica leads");
+        (Tail leader, int written) = (tails.First(tail => tail.LeadsTerm > 0), 0);
+
+        // The worker takes the work if it is still busy.
+        await Eventually.TrueAsync(async () =>
+        {
+            await leader.WriteAsync($"{++written}");
+            return leader.AppliedOn == thread;
+        });
+
+        leader.Commands.ShouldBe(Enumerable.Range(1, written).Select(number => $"{number}"));
+    }
+
     [Fact]
     public async Task Replica_with_another_number_gets_nothing()
     {

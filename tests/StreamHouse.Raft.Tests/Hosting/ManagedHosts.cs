@@ -82,8 +82,12 @@ internal sealed class Tail : IManagedStateMachine
 
     public long LeadsTerm { get; private set; }
 
+    /// <summary>The name of the thread that has applied the last command.</summary>
+    public string? AppliedOn { get; private set; }
+
     public object? Apply(long index, ReadOnlyMemory<byte> command)
     {
+        AppliedOn = Thread.CurrentThread.Name;
         (_firstIndex, Commands) = (Commands.IsEmpty ? index : _firstIndex, Commands.Add(Encoding.UTF8.GetString(command.Span)));
         return null;
     }
