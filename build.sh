@@ -25,7 +25,7 @@ exec 9>artifacts/.lock
 flock 9
 # The server shows the pages behind this link, so an edited page needs no build.
 ln -sfnT ../docs artifacts/streamhouse-guides
-state=$(eng/stamp.sh state src proto)
+state=$(eng/stamp.sh state src proto eng/kafka-codec)
 if eng/stamp.sh check "$stamp" "$state published" || eng/stamp.sh check "$stamp" "$state $kind"; then exit 0; fi
 
 progress() { printf '%5d s  %s\n' $SECONDS "$1" >&2; }

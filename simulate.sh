@@ -14,7 +14,7 @@ mkdir -p artifacts
 # Two builds at the same time would overwrite each other's files. build.sh has the same lock.
 exec 9>artifacts/.lock
 flock 9
-state=$(eng/stamp.sh state src proto "$project" tests/Shared tests/Directory.Build.props)
+state=$(eng/stamp.sh state src proto eng/kafka-codec "$project" tests/Shared tests/Directory.Build.props)
 if ! eng/stamp.sh check "$stamp" "$state"; then
   rm -f "$stamp"
   if [ -n "$runtime" ]; then

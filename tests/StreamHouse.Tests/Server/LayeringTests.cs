@@ -33,7 +33,11 @@ public sealed partial class LayeringTests
         string[] allowed = [.. Word().Matches(row.Split('|')[2]).Select(word => word.Value)];
         var project = XDocument.Load(Repository.PathOf($"src/{folder}/{folder}.csproj"));
 
-        string[] references = [.. Names(project, "ProjectReference").Select(p => Path.GetFileNameWithoutExtension(p)["StreamHouse.".Length..])];
+        string[] references =
+        [
+            .. Names(project, "ProjectReference").Where(p => !p.StartsWith("../../eng/", StringComparison.Ordinal))
+                .Select(p => Path.GetFileNameWithoutExtension(p)["StreamHouse.".Length..]),
+        ];
 
         references.Except(allowed).ShouldBeEmpty($"{folder} must not refer to these.");
     }
