@@ -43,7 +43,7 @@ make_files() {
 check_packages() {
   local expected package files system
   expected=$(for project in "$root"/src/*/*.csproj; do
-    grep -q '<IsPackable>false' "$project" || basename "$project" .csproj
+    grep -q -e '<IsPackable>false' -e '<CarriedBy>' "$project" || basename "$project" .csproj
   done | sed "s/^StreamHouse.Server$/streamhouse/; s/^StreamHouse.Cli$/streamctl/; s/$/.$version.nupkg/" | sort)
   diff <(echo "$expected") <(cd "$PACKAGES" && printf '%s\n' *.nupkg | sort) || fail "The packages are not those of the projects in src."
 
