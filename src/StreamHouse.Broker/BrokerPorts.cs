@@ -79,10 +79,10 @@ public sealed record BrokerPorts(
     public IReplicaHost? Replicas { get; init; }
 
     /// <summary>
-    /// The nodes of a Raft cluster that stay, the copies of each object (0 with a bucket), and the name of a node whose last program had no quorum
-    /// topics. Null in a fleet. If it is set, topics are quorum topics by default.
+    /// The nodes of a Raft cluster that stay, and the copies of each object (0 with a bucket). Null in a fleet. If it is set, topics are
+    /// quorum topics by default.
     /// </summary>
-    public Func<(int Nodes, int Copies, string? Older)>? ClusterSize { get; init; }
+    public Func<(int Nodes, int Copies)>? ClusterSize { get; init; }
 
     /// <summary>The nodes of a Raft cluster, for the checks of health. Null in a fleet.</summary>
     public INodeAdmin? Nodes { get; init; }

@@ -9,21 +9,9 @@ namespace StreamHouse.Records;
 public readonly record struct RecordBatchContent(
     long MinTimestamp, long MaxTimestamp, long OffsetOfMaxTimestamp, int KeylessRecords, int PayloadBytes)
 {
-    /// <summary>Creates facts whose smallest timestamp is the largest.</summary>
-    [Obsolete("Pass MinTimestamp too.")]
-    public RecordBatchContent(long MaxTimestamp, long OffsetOfMaxTimestamp, int KeylessRecords, int PayloadBytes)
-        : this(MaxTimestamp, MaxTimestamp, OffsetOfMaxTimestamp, KeylessRecords, PayloadBytes)
-    {
-    }
-
     /// <summary>Whether any record has a header.</summary>
     public bool HasHeaders { get; init; }
 
     /// <summary>Whether the records are known to name one schema id for their keys, and one for their values, as far as a topic demands them.</summary>
     internal bool HasOneSchema { get; init; }
-
-    /// <summary>Leaves out <see cref="MinTimestamp"/>.</summary>
-    [Obsolete("Take MinTimestamp too.")]
-    public void Deconstruct(out long MaxTimestamp, out long OffsetOfMaxTimestamp, out int KeylessRecords, out int PayloadBytes) =>
-        (_, MaxTimestamp, OffsetOfMaxTimestamp, KeylessRecords, PayloadBytes) = this;
 }

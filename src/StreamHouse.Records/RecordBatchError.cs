@@ -44,12 +44,4 @@ public enum RecordBatchError
 
     /// <summary>The records decompress to more bytes than the reader allows.</summary>
     DecompressionTooLarge,
-
-    /// <summary>The sender has set attribute bits that are not its own.</summary>
-    [Obsolete("No check reports this.")]
-    BadAttributes,
-
-    /// <summary>The system library of the codec is not installed.</summary>
-    [Obsolete("No check reports this, because no codec needs a system library.")]
-    CodecUnavailable,
 }

@@ -94,10 +94,7 @@ public sealed record ClusterMembership
     /// <summary>The registration of a process with these settings.</summary>
     internal Session Describe(Guid incarnation, IReadOnlyDictionary<string, string> endpoints) => new(incarnation, AgentId, endpoints)
     {
-        Zone = Zone, AgentGroup = AgentGroup, Capacity = Capacity, Version = Version, IsAlone = IsAlone, KnowsQuorums = true,
-        KnowsCheckpoints = true,
-        KnowsRegions = true,
-        KnowsElasticity = true, KnowsQueues = true, IsCold = IsCold,
+        Zone = Zone, AgentGroup = AgentGroup, Capacity = Capacity, Version = Version, IsAlone = IsAlone, IsCold = IsCold,
         SharedSettings = new Dictionary<string, string>(SharedSettings) { ["Cluster:SessionTimeToLive"] = SessionTimeToLive.ToString("c") },
     };
 }

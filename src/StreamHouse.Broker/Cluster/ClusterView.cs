@@ -28,8 +28,6 @@ public sealed class ClusterView : IClusterView
         Settings = settings;
         Version = version;
         Nodes = nodes;
-        AllReadReferences = nodes.All(static n => n.Session.ReadsReferences);
-        AllKnowElasticity = nodes.All(static n => n.Session.KnowsElasticity);
         Topics = topics;
         _leases = leases;
     }
@@ -44,14 +42,8 @@ public sealed class ClusterView : IClusterView
     /// <summary>The registered processes, in the order of their numbers.</summary>
     public IReadOnlyList<ClusterNode> Nodes { get; }
 
-    /// <summary>Whether no process has a version that cannot read slices appended by reference.</summary>
-    public bool AllReadReferences { get; }
-
-    /// <summary>Whether all processes have <see cref="Session.KnowsElasticity"/>.</summary>
-    public bool AllKnowElasticity { get; }
-
-    /// <summary>Whether <see cref="Lease.BalancedAgent"/> counts. An older process would ignore it, and disagree with the others.</summary>
-    public bool FollowsBalancer => Settings.BalancesLoad && AllKnowElasticity;
+    /// <summary>Whether <see cref="Lease.BalancedAgent"/> counts.</summary>
+    public bool FollowsBalancer => Settings.BalancesLoad;
 
     /// <summary>The live topics.</summary>
     public ImmutableDictionary<TopicId, TopicDescription> Topics { get; }

@@ -24,13 +24,10 @@ internal sealed class LinkParts
         {
             Probe = new(core.Tiered, new(core.Ports.Metadata, core.Barrier), core.Buffers, core.Options.DecompressedBatchBytesMax, core.Ports.Clock),
             Cluster = parts.Cluster,
-            KnowsQueues = () => parts.Follower?.View.Nodes.All(static n => n.Session.KnowsQueues) != false,
             KnowsCopiedDead = () => older.Find(parts.Cluster.View) is null,
             KnowsMarks = () => older.Find(parts.Cluster.View) is null,
             ListQueuesAsync = new QueueRows(core.Ports.Metadata, parts.Cluster).ListAsync,
             FollowQueuesAsync = followQueues,
-            IsUpgraded = () => parts.Follower?.View.Nodes.Any(
-                static n => Version.TryParse(n.Session.Version, out Version? version) && version is { Major: 0, Minor: < 6 }) != true,
         };
         AsyncSignal wake = new(core.Ports.Clock);
         MergeMemory memory = new(core.Options.Regions.StateBytesMax);

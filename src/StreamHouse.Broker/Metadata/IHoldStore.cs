@@ -103,9 +103,6 @@ public sealed record PendingChanges(ChangeMarks Marks, bool DelaysDeletion, long
 /// <param name="Holds">In the order of their numbers.</param>
 public sealed record RecoveryState(DateTimeOffset Now, CheckpointMode Mode, long Wanted, IReadOnlyList<Hold> Holds)
 {
-    /// <summary>A server whose collector would ignore holds.</summary>
-    public string? OlderServer { get; init; }
-
     /// <summary>Why the last attempt failed. Null after a success.</summary>
     public string? Failure { get; init; }
 

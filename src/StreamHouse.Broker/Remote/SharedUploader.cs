@@ -67,7 +67,7 @@ internal sealed class SharedUploader
         DurabilityRules rules = DurabilityRules.Of(topic.Durability);
         bool isEligible = rules.WaitsForUpload && !rules.AnswersEarly(request.Acks, topic.Config)
             && topic.Config.TimestampType == TimestampType.CreateTime && (topic.Config.Compression ?? codec) == codec
-            && _cluster.View.AllReadReferences && !IsPaused && !batch.IsTransactional;
+            && !IsPaused && !batch.IsTransactional;
 
         // A reference would hide the keys from the leader of a split topic, and the payloads from a leader that checks schemas.
         return isEligible && topic.Splits is null && !topic.Config.DemandsSchemas

@@ -207,15 +207,9 @@ internal sealed class TransactionCoordinator : ITransactionCoordinator, ITransac
     private Task<IReadOnlyList<StagedOffset>> ListStagedAsync(string group, CancellationToken ct) =>
         StorageFaults.TranslateAsync(() => _services.Store.ListStagedOffsetsAsync(AgentGroupStore.PrefixOf(_services.AgentGroup) + group, ct));
 
-    // Runs a request that adds an id, a transaction or partitions. Kafka's responses carry no message, so the log explains two of the refusals.
+    // Runs a request that adds an id, a transaction or partitions. Kafka's responses carry no message, so the log explains a refusal.
     private async Task<T> GrowAsync<T>(string id, Func<Task<T>> request)
     {
-        if (_shards.OldServer is { } old)
-        {
-            string reason = $"The server '{old}' runs a version without transactions. They are available once all servers are upgraded.";
-            LogRefusal(id, reason);
-            throw new BrokerException(BrokerErrorCode.Overloaded, reason);
-        }
         try
         {
             return await _gates.RunAsync(id, request);

@@ -23,9 +23,6 @@ internal sealed class TransactionShards(
     public long Led => cluster is null ? -1 : ShardOf("") is not { } any ? 0
         : Enumerable.Range(0, GroupShards.Count).Where(shard => Leads(any with { Partition = shard })).Sum(shard => 1L << shard);
 
-    /// <summary>A running server whose version does not support markers, or null.</summary>
-    public string? OldServer => cluster?.View.Nodes.FirstOrDefault(static node => !node.Session.KnowsTransactions)?.Session.AgentId;
-
     public TopicPartition? ShardOf(string id) => groups.ShardOf(id);
 
     public bool Coordinates(string id) => cluster is null || (ShardOf(id) is { } shard && Leads(shard));

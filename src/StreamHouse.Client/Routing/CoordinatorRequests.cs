@@ -21,7 +21,6 @@ internal static class CoordinatorRequests
         GroupHeartbeatRequest heartbeat => new(heartbeat.Group),
         LeaveGroupRequest leave => new(leave.Group),
         CommitOffsetsRequest commit => new(commit.Group),
-        FetchOffsetsRequest fetch => new(fetch.Group),
         DescribeGroupRequest describe => new(describe.Group),
         DeleteGroupRequest delete => new(delete.Group),
         DeleteOffsetsRequest delete => new(delete.Group),

@@ -6,7 +6,7 @@ namespace StreamHouse.Contracts.Cluster;
 /// <param name="Incarnation">A new id for each start.</param>
 /// <param name="AgentId">The agent's permanent name.</param>
 /// <param name="Endpoints">Its addresses by listener: <c>grpc</c>, <c>http</c>, and <c>kafka-</c> with the name of the Kafka listener.</param>
-public sealed record Session(Guid Incarnation, string AgentId, IReadOnlyDictionary<string, string> Endpoints)
+public sealed partial record Session(Guid Incarnation, string AgentId, IReadOnlyDictionary<string, string> Endpoints)
 {
     /// <summary>The failure zone. Empty if the cluster has no zones.</summary>
     public string Zone { get; init; } = "";
@@ -19,30 +19,6 @@ public sealed record Session(Guid Incarnation, string AgentId, IReadOnlyDictiona
 
     /// <summary>The version of the program.</summary>
     public string Version { get; init; } = "";
-
-    /// <summary>Whether the program can read slices that were appended by reference. False for older versions.</summary>
-    public bool ReadsReferences { get; init; } = true;
-
-    /// <summary>Whether the program sends the fleet's secret with its calls to other servers. False for older versions.</summary>
-    public bool SendsSecret { get; init; } = true;
-
-    /// <summary>Whether the program knows transactions and their markers. False for older versions.</summary>
-    public bool KnowsTransactions { get; init; } = true;
-
-    /// <summary>Whether the program knows quorum topics. False by default, because an older node of a cluster leaves the field out.</summary>
-    public bool KnowsQuorums { get; init; }
-
-    /// <summary>Whether the program respects holds, and can read branches. False by default, like <see cref="KnowsQuorums"/>.</summary>
-    public bool KnowsCheckpoints { get; init; }
-
-    /// <summary>Whether the process refuses appends to mirrors and sealed topics, and merges those to active-active topics.</summary>
-    public bool KnowsRegions { get; init; }
-
-    /// <summary>Whether the process reports its load, follows the balancer, and knows split topics and cold servers.</summary>
-    public bool KnowsElasticity { get; init; }
-
-    /// <summary>Whether the process serves queues, and keeps their scheduled records.</summary>
-    public bool KnowsQueues { get; init; }
 
     /// <summary>Whether this is a cold server: an API server that takes old reads from the leaders.</summary>
     public bool IsCold { get; init; }
@@ -98,9 +74,7 @@ public sealed record ClusterNode(Session Session, int NodeId, bool IsDraining, b
     /// <summary>Whether it drains by itself, because it cannot use the object store.</summary>
     public bool IsImpaired { get; init; }
 
-    /// <summary>
-    /// The ids of an API server's Kafka addresses, by the keys of <see cref="Session.Endpoints"/>. Null for agents and for older versions.
-    /// </summary>
+    /// <summary>The ids of an API server's Kafka addresses, by the keys of <see cref="Session.Endpoints"/>. Null for agents.</summary>
     public IReadOnlyDictionary<string, int>? BrokerIds { get; init; }
 
     /// <summary>Whether a server runs a version before 0.7.</summary>

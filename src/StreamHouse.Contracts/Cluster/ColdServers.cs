@@ -13,7 +13,7 @@ public sealed class ColdServers
     {
         ArgumentNullException.ThrowIfNull(view);
         View = view;
-        if (view.Nodes.Any(static n => n.Session.IsCold) && view.Nodes.All(static n => n.Session.KnowsElasticity))
+        if (view.Nodes.Any(static n => n.Session.IsCold))
         {
             _servers = [.. view.Nodes.Where(static n => n is { Session.IsCold: true, IsDraining: false, HasExpired: false })];
             _otherAddresses.UnionWith(view.Nodes.Where(static n => !n.Session.IsCold).SelectMany(static n => n.Session.Endpoints.Values));

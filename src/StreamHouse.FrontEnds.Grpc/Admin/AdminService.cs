@@ -146,9 +146,6 @@ internal sealed class AdminService(IBroker broker, ServerIdentity identity, Time
     public override Task<FetchGroupOffsetsResponse> FetchGroupOffsets(FetchGroupOffsetsRequest request, ServerCallContext context) =>
         _offsets.FetchAsync(request, context.Caller(), context.CancellationToken);
 
-    public override Task<ListGroupsResponse> ListGroups(ListGroupsRequest request, ServerCallContext context) =>
-        _offsets.ListGroupsAsync(context.Caller(), context.CancellationToken);
-
     public override Task<ListSegmentsResponse> ListSegments(ListSegmentsRequest request, ServerCallContext context) =>
         _segments.ListSegmentsAsync(request, context.CancellationToken);
 

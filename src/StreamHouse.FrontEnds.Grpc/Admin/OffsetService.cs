@@ -122,14 +122,6 @@ internal sealed class OffsetService(IBroker broker)
         return response;
     }
 
-    public async Task<ListGroupsResponse> ListGroupsAsync(Caller caller, CancellationToken ct)
-    {
-        ListGroupsResponse response = new();
-        response.Groups.AddRange(
-            (await broker.Groups.ListAsync(GroupFilter.WithoutServices, ct)).Select(g => g.Group).Where(g => caller.May(Right.ListGroup, g)));
-        return response;
-    }
-
     private static void ThrowIfEmpty(string group)
     {
         if (group.Length == 0)

@@ -53,31 +53,6 @@ internal sealed class GroupOffsetService(IBroker broker)
         return response;
     }
 
-    public async Task<FetchOffsetsResponse> FetchAsync(FetchOffsetsRequest request, Caller caller, CancellationToken ct)
-    {
-        GroupName.ThrowIfInvalid(request.Group);
-        await broker.LearnAsync(request.Topics.Select(t => t.Topic));
-        if (request.Topics.Any(t => broker.Topics.Find(t.Topic) is { } known && t.Partitions.Any(partition => partition >= known.Partitions)))
-        {
-            await broker.ReadTopicsAsync();
-        }
-        FetchOffsetsResponse response = new();
-        List<(TopicDescription Topic, int Partition)>? named = request.Topics.Count == 0 ? null : PartitionsOf(request.Topics);
-        FetchedOffsets offsets = await FetchedOffsets.ReadAsync(
-            broker, request.Group, named?.ConvertAll(n => new TopicPartition(n.Topic.Id, n.Partition)), request.RequireStable, ct);
-        IEnumerable<(TopicDescription? Topic, int Partition)> wanted = named is null
-            ? offsets.Partitions.Select(p => (broker.Topics.Find(p.Topic), p.Partition))
-            : named.Select(n => ((TopicDescription?)n.Topic, n.Partition));
-        foreach ((TopicDescription? topic, int partition) in wanted)
-        {
-            if (topic is not null && caller.May(RightTo.FetchOffsetsOfTopic, topic.Name))
-            {
-                response.Offsets.Add(offsets.ToMessage(topic, partition));
-            }
-        }
-        return response;
-    }
-
     public async Task<DescribeGroupResponse> DescribeAsync(DescribeGroupRequest request, Caller caller, CancellationToken ct)
     {
         GroupDescription group = await broker.Groups.DescribeAsync(request.Group, ct);

@@ -136,9 +136,6 @@ internal sealed class GroupService(IBroker broker, IHostApplicationLifetime life
     public override Task<CommitOffsetsResponse> Commit(CommitOffsetsRequest request, ServerCallContext context) =>
         _offsets.CommitAsync(request, context.Caller(), context.CancellationToken);
 
-    public override Task<FetchOffsetsResponse> Fetch(FetchOffsetsRequest request, ServerCallContext context) =>
-        _offsets.FetchAsync(request, context.Caller(), context.CancellationToken);
-
     public override Task<DescribeGroupResponse> Describe(DescribeGroupRequest request, ServerCallContext context) =>
         _offsets.DescribeAsync(request, context.Caller(), context.CancellationToken);
 

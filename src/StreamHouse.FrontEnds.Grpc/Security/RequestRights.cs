@@ -56,7 +56,6 @@ internal sealed class RequestRights(IBroker broker) : Interceptor
         LeaveGroupRequest r => [new(RightTo.BeGroupMember, r.Group)],
         CommitOffsetsRequest r => OfGroup(RightTo.CommitOffsets, r.Group, RightTo.CommitOffsetsOfTopic, r.Offsets.Select(o => o.Topic)),
         CommitGroupOffsetsRequest r => OfGroup(RightTo.CommitOffsets, r.Group, RightTo.CommitOffsetsOfTopic, r.Offsets.Select(o => o.Topic)),
-        FetchOffsetsRequest r => OfGroup(RightTo.FetchOffsets, r.Group, RightTo.FetchOffsetsOfTopic, r.Topics.Select(t => t.Topic)),
         FetchGroupOffsetsRequest r => OfGroup(RightTo.FetchOffsets, r.Group, RightTo.FilterByTopic, r.Topic.Length > 0 ? [r.Topic] : []),
         DeleteOffsetsRequest r => OfGroup(RightTo.DeleteOffsets, r.Group, RightTo.DeleteOffsetsOfTopic, r.Topics.Select(t => t.Topic)),
         DescribeGroupRequest r => [new(RightTo.DescribeGroup, r.Group)],
@@ -100,7 +99,7 @@ internal sealed class RequestRights(IBroker broker) : Interceptor
         AddAclsRequest or RemoveAclsRequest => [new(RightTo.ChangeAcls)],
 
         // Lists leave out what the caller may not see.
-        ListTopicsRequest or ListGroupsRequest or ListConsumerGroupsRequest or ListTransactionsRequest or GetTopicRatesRequest => [],
+        ListTopicsRequest or ListConsumerGroupsRequest or ListTransactionsRequest or GetTopicRatesRequest => [],
         SearchTopicsRequest or SearchGroupsRequest or ListLogEndsRequest => [],
 
         // CheckedRecovery demands the further rights of a branch, and a super user for backups.

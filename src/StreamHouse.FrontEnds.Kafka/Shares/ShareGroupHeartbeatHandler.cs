@@ -60,11 +60,5 @@ internal sealed class ShareGroupHeartbeatHandler(IBroker broker) : IKafkaHandler
         ShareChecks.Require(
             !Array.Exists([request.GroupId, request.MemberId, request.RackId], ConsumerGroupHeartbeatHandler.IsBlank),
             "The ids of the group, the member and the rack cannot be blank.");
-
-        // The store checks this too, but an older coordinator or Raft leader would not understand the call.
-        if (request.MemberEpoch == MemberHeartbeat.JoinEpoch && broker.Cluster.View?.Nodes.FirstOrDefault(n => !n.Session.KnowsQueues) is { } older)
-        {
-            throw new BrokerException(BrokerErrorCode.UpgradeNeeded, $"Server '{older.AgentId}' has a version without queues. Upgrade it.");
-        }
     }
 }

@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Grpc.Core;
-using StreamHouse.Contracts.Cluster;
 using StreamHouse.FrontEnds.Grpc.Security;
 using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Services.Metrics;
@@ -27,17 +26,15 @@ internal sealed class PeerSecret(AccessControl access)
     public LinkKeys DeriveKeys() => new(access.Rules.Current.Secret!.Derive("links"));
 
     /// <summary>Makes endpoints refuse all callers without the secret.</summary>
-    public void Guard(IEndpointConventionBuilder endpoints, ICluster cluster) => endpoints.WithMetadata(new WithoutLogin()).Add(endpoint =>
+    public void Guard(IEndpointConventionBuilder endpoints) => endpoints.WithMetadata(new WithoutLogin()).Add(endpoint =>
     {
         RequestDelegate next = endpoint.RequestDelegate!;
-        endpoint.RequestDelegate = context => IsPeer(context.Request, cluster) ? next(context) : RefuseAsync(context);
+        endpoint.RequestDelegate = context => IsPeer(context.Request) ? next(context) : RefuseAsync(context);
     });
 
-    // During an upgrade, older servers send no secret. They know no logins either, so a server with logins never trusts them.
-    private bool IsPeer(HttpRequest request, ICluster cluster) =>
+    private bool IsPeer(HttpRequest request) =>
         CryptographicOperations.FixedTimeEquals(
-            MemoryMarshal.AsBytes(request.Headers[Header].ToString().AsSpan()), MemoryMarshal.AsBytes(Value.AsSpan()))
-        || (!access.HasLogins && cluster.View?.Nodes.Any(node => !node.Session.SendsSecret) == true);
+            MemoryMarshal.AsBytes(request.Headers[Header].ToString().AsSpan()), MemoryMarshal.AsBytes(Value.AsSpan()));
 
     private async Task RefuseAsync(HttpContext context)
     {

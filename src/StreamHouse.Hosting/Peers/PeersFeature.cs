@@ -52,7 +52,7 @@ internal static class PeersFeature
     {
         IEndpointConventionBuilder endpoints = app.MapGrpcService<PeerService>();
         app.Services.GetRequiredService<PeerRelay>().AddTo(endpoints);
-        new PeerSecret(app.Services.GetRequiredService<AccessControl>()).Guard(endpoints, app.Services.GetRequiredService<IBroker>().Cluster);
+        new PeerSecret(app.Services.GetRequiredService<AccessControl>()).Guard(endpoints);
         return endpoints;
     }
 }

@@ -6,6 +6,7 @@ using StreamHouse.Replication.Ports;
 using StreamHouse.Replication.Recordings;
 using StreamHouse.Replication.Rosters;
 using StreamHouse.Replication.Routing;
+using StreamHouse.Storage.Metadata;
 
 namespace StreamHouse.Replication.Nodes;
 
@@ -167,8 +168,12 @@ internal sealed class NodeStart(NodeParts node, Action<MetadataReplica> opened)
 
     private string DescribeVoters()
     {
-        string[] silent = [.. (_book.Roster?.Nodes ?? []).Where(n => n is { IsSeated: true, State: not NodeState.Left } && !node.Finder.HasHeard(n.Id))
-            .Select(n => $"'{n.Name}' at {_book.AddressOf(n)}")];
+        RosterEntry[] members = [.. (_book.Roster?.Nodes ?? []).Where(n => n.State != NodeState.Left)];
+        if (Array.Find(members, n => n.Id != _book.Id && n.IsTooOld()) is { } old)
+        {
+            return OldReleases.Explain(old.Name);
+        }
+        string[] silent = [.. members.Where(n => n.IsSeated && !node.Finder.HasHeard(n.Id)).Select(n => $"'{n.Name}' at {_book.AddressOf(n)}")];
         if (silent.Length == 0 && node.Finder.LostFor == TimeSpan.Zero)
         {
             return "The leader of the metadata has not answered yet.";

@@ -16,9 +16,6 @@ namespace StreamHouse.Replication.Nodes;
 /// <summary>One process of a Raft cluster. It gives an engine its metadata and its objects, and answers the other nodes. Thread-safe.</summary>
 internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
 {
-    /// <summary>The schema of the first program with quorum topics.</summary>
-    private const int QuorumSchema = 27;
-
     private static readonly TimeSpan FarewellMax = TimeSpan.FromSeconds(1);
 
     /// <summary>The winner of an election holds a call this long for its tenure.</summary>
@@ -74,11 +71,7 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
     public string WaitsFor => _start.WaitsFor;
 
     /// <summary>See <see cref="BrokerPorts.ClusterSize"/>. Call it after the start.</summary>
-    public (int Nodes, int Copies, string? Older) MeasureCluster()
-    {
-        RosterEntry[] members = [.. _book.Roster!.Nodes.Where(n => n.State == NodeState.Member)];
-        return (members.Length, _book.Roster.Shape.Copies, Array.Find(members, n => n.Schema < QuorumSchema)?.Name);
-    }
+    public (int Nodes, int Copies) MeasureCluster() => (_book.Roster!.Nodes.Count(n => n.State == NodeState.Member), _book.Roster.Shape.Copies);
 
     /// <inheritdoc cref="Copies.CopyCalls.IsStoringWhole"/>
     public bool IsStoringWhole => _parts.Copies.IsStoringWhole;

@@ -1,4 +1,5 @@
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Storage.Metadata;
 
 namespace StreamHouse.Replication.Rosters;
 
@@ -30,6 +31,9 @@ internal sealed record RosterEntry(int Id, Guid Folder, string Name, string Addr
     public string Version { get; init; } = "";
 
     public int Schema { get; init; }
+
+    /// <summary>Whether it has last run a release before 0.6.0, and may return. This release does not talk to those.</summary>
+    public bool IsTooOld() => State != NodeState.Left && Schema > 0 && Schema < Migrations.WithQueues;
 
     /// <summary>How often the folder has been started. An old copy of it has a lower number, or the same with another run.</summary>
     public long Starts { get; init; }

@@ -13,7 +13,7 @@ internal static class FailoverCalls
     /// <summary>Creates topics with a name, and returns the leases that it has claimed.</summary>
     public static async Task<IReadOnlyList<Lease>> RunAsync(IClusterMetadata store, string name, IRandomSource random, CancellationToken ct)
     {
-        Session me = new(random.NextGuid(), "rehearsal", new Dictionary<string, string>()) { Holder = 1, HolderAddress = "none", KnowsQuorums = true };
+        Session me = new(random.NextGuid(), "rehearsal", new Dictionary<string, string>()) { Holder = 1, HolderAddress = "none" };
         TopicDescription topic = new(new(random.NextGuid()), name, 2, Durability.Quorum, TopicConfig.Default, default);
         await store.RegisterSessionAsync(me, TimeToLive, ct);
         await store.CreateQuorumTopicAsync(topic, [ReplicaSet.Found([1]), ReplicaSet.Found([1])], ct);

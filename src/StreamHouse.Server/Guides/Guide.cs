@@ -16,18 +16,16 @@ internal sealed class Guide
     /// <summary>The first heading.</summary>
     public string Title => field ??= Text.Split('\n', 2)[0].TrimStart('#', ' ');
 
-    /// <summary>Finds a page by its <see cref="Name"/>, or by one of its <see cref="GuideAliases"/>.</summary>
-    public static Guide? Find(string page) => Read(page) ?? Read(GuideAliases.Resolve(page));
-
     /// <summary>Reads all pages but the indexes, which only repeat the titles of the others.</summary>
     public static IEnumerable<Guide> ReadAll() => GuideFiles.Paths()
         .Where(static path => Path.GetExtension(path) == Extension && Path.GetFileName(path) != "README.md")
-        .Select(static path => Read(path[..^Extension.Length])).OfType<Guide>();
+        .Select(static path => Find(path[..^Extension.Length])).OfType<Guide>();
 
     /// <summary>Returns the page as HTML.</summary>
     public string ToHtml() => Markdown.ToHtml(Text, ResolveLink);
 
-    private static Guide? Read(string name)
+    /// <summary>Finds a page by its <see cref="Name"/>.</summary>
+    public static Guide? Find(string name)
     {
         using Stream? resource = GuideFiles.Open(name + Extension);
         if (resource is null)
@@ -38,7 +36,7 @@ internal sealed class Guide
         return new Guide(name, reader.ReadToEnd());
     }
 
-    // Links become absolute, because an alias shows the page in another folder. Files outside the manual have no route, so their links become text.
+    // Files outside the manual have no route, so their links become text.
     private string? ResolveLink(string target)
     {
         Uri link = new(new Uri($"http://server{GuideFiles.Route}{Name}"), target);

@@ -22,17 +22,17 @@ internal static class GuideEndpoints
     private static readonly HomeLink[] Guides =
     [
         new("Concepts", "/guides/concepts", "what the words mean, with diagrams"),
-        new("Kafka clients", "/guides/kafka", "examples for kcat, Python, Java, .NET and JavaScript"),
-        new("Web console", "/guides/console", "topics, records, groups and servers in a browser"),
-        new("streamctl", "/guides/streamctl", "the command line"),
-        new("HTTP API", "/guides/http-api", "commands to paste"),
-        new("A fleet of servers", "/guides/fleet", "several servers over PostgreSQL and S3"),
-        new("Security", "/guides/security", "logins, rights, quotas and the audit log"),
-        new("Operations", "/guides/operations", "symptoms and their causes"),
-        new(".NET client", "/guides/dotnet-client", "producers, consumers and consumer groups"),
-        new("Configuration", "/guides/configuration", "all settings, files and exit codes"),
-        new("Metrics and alerts", "/guides/metrics", "all metrics, and where to find the alerts"),
-        new("Architecture", "/guides/ARCHITECTURE", "how it works"),
+        new("Kafka clients", "/guides/use/kafka", "examples for kcat, Python, Java, .NET and JavaScript"),
+        new("Web console", "/guides/use/console", "topics, records, groups and servers in a browser"),
+        new("streamctl", "/guides/use/streamctl", "the command line"),
+        new("HTTP API", "/guides/use/http-api", "commands to paste"),
+        new("A fleet of servers", "/guides/operate/fleet", "several servers over PostgreSQL and S3"),
+        new("Security", "/guides/operate/security", "logins, rights, quotas and the audit log"),
+        new("Operations", "/guides/operate/troubleshooting", "symptoms and their causes"),
+        new(".NET client", "/guides/use/dotnet-client", "producers, consumers and consumer groups"),
+        new("Configuration", "/guides/reference/configuration", "all settings, files and exit codes"),
+        new("Metrics and alerts", "/guides/reference/metrics", "all metrics, and where to find the alerts"),
+        new("Architecture", "/guides/internals/architecture", "how it works"),
         new("All guides", GuideFiles.Route, "the index of the manual"),
     ];
 

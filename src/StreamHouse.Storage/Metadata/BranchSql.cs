@@ -80,10 +80,6 @@ internal static class BranchSql
         (string, object?) id = ("@id", topic.Id.Value), name = ("@name", topic.Name), version = ("@version", ClusterVersion.Raise(session));
         RequireHold(session, topic.Id);
         TopicSql.RequireFreeName(session, topic);
-        if (HoldSql.FindOlderServer(session) is { } older)
-        {
-            throw new BrokerException(BrokerErrorCode.InvalidRequest, $"Server '{older}' has a version without branches. Upgrade it.");
-        }
 
         // Only a higher epoch tells clients that the offsets of this name have changed their meaning.
         long last = session.Scalar("SELECT max(last_epoch) FROM topics WHERE name = @name", name) ?? 0;
@@ -98,16 +94,6 @@ internal static class BranchSql
             QueueSettingSql.Release(session, deleted);
         }
         return replicas is null || ReplicaSql.Place(session, topic.Id, topic.Partitions, replicas);
-    }
-
-    /// <summary>Refuses the session of a program that would take the objects of a branch for damaged.</summary>
-    public static void RefuseOlder(SqlSession session, Session process)
-    {
-        if (!process.KnowsCheckpoints
-            && session.Query("SELECT name FROM topics WHERE origin IS NOT NULL AND deleted_at IS NULL LIMIT 1", row => row.Text(0)) is [string branch])
-        {
-            throw new BrokerException(BrokerErrorCode.InvalidConfig, $"Topic '{branch}' was made from a checkpoint. Upgrade this server to read it.");
-        }
     }
 
     public static List<string> ListRelatives(SqlSession session, TopicId topic) => session.Query(

@@ -44,12 +44,8 @@ internal static class HoldSql
                 Failure = row.TextOrNull(3), Attempts = row.Long(4), DueSince = Time(row, 5), BackupAt = Time(row, 6),
                 Note = row.IsNull(8) ? null : new RestoreNote(row.Int(7) == 1, row.Text(8)),
             })[0];
-        return state with { OlderServer = FindOlderServer(session), Changes = withChanges ? ReadChanges(session) : null };
+        return state with { Changes = withChanges ? ReadChanges(session) : null };
     }
-
-    /// <summary>Names a server that ignores holds and cannot read branches. A stopped node of a cluster counts, because it can return.</summary>
-    public static string? FindOlderServer(SqlSession session) =>
-        SessionSql.FindOlderServer(session, "knows_checkpoints = 0", Migrations.WithCheckpoints);
 
     // The new version wakes the writer.
     public static long Request(SqlSession session)

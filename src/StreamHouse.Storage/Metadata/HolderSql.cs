@@ -12,12 +12,12 @@ internal static class HolderSql
     /// <summary>Stores the holder of a new session. Any other log of its agent counts as lost.</summary>
     public static void Register(SqlSession session, Session process, List<ClusterNode> registered)
     {
-        if ((!process.KnowsQuorums || process.IsAlone) && ReplicaSql.FindAnyTopic(session) is { } topic)
+        if (process.IsAlone && ReplicaSql.FindAnyTopic(session) is { } topic)
         {
             throw new BrokerException(
                 BrokerErrorCode.InvalidConfig,
                 $"Topic '{topic}' has the durability quorum, so only its replicas have its newest records. "
-                + (process.IsAlone ? "A unified server cannot lead it. Start the fleet's agents instead." : "Upgrade this server."));
+                + "A unified server cannot lead it. Start the fleet's agents instead.");
         }
         if (process.Holder == 0)
         {

@@ -29,13 +29,7 @@ internal static class Migrations
     /// <summary>The first version with holds and branches.</summary>
     public static int WithCheckpoints => Array.IndexOf(Steps, Checkpoints) + 1;
 
-    /// <summary>The first version with mirrors, seals and active-active topics.</summary>
-    public static int WithRegions => Array.IndexOf(Steps, Regions) + 1;
-
-    /// <summary>The first version with split topics, the balancer and cold servers.</summary>
-    public static int WithElasticity => Array.IndexOf(Steps, Balancing) + 1;
-
-    /// <summary>The first version with queues.</summary>
+    /// <summary>The first version with queues. It is that of release 0.6.0.</summary>
     public static int WithQueues => Array.IndexOf(Steps, Queues) + 1;
 
     /// <summary>The first version whose servers keep the <see cref="SettingJournal"/>.</summary>
@@ -65,6 +59,14 @@ internal static class Migrations
         return found;
     }
 
+    /// <summary>Keeps other migrations out until the end of the transaction. An empty database has version 0.</summary>
+    public static int LockAndReadVersion(SqlSession session)
+    {
+        session.Dialect.LockSchema(session);
+        session.Execute("CREATE TABLE IF NOT EXISTS schema_version (version integer PRIMARY KEY, applied_at bigint NOT NULL)");
+        return ReadVersion(session);
+    }
+
     /// <summary>Applies the missing steps.</summary>
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.StorageFailed"/> if the database has a newer version.</exception>
     public static int Apply(SqlSession session) => ApplyUpTo(session, Current);
@@ -73,9 +75,7 @@ internal static class Migrations
     public static int ApplyUpTo(SqlSession session, int last)
     {
         SqlDialect dialect = session.Dialect;
-        dialect.LockSchema(session);
-        session.Execute("CREATE TABLE IF NOT EXISTS schema_version (version integer PRIMARY KEY, applied_at bigint NOT NULL)");
-        int found = ReadVersion(session);
+        int found = LockAndReadVersion(session);
         for (int version = found + 1; version <= last; version++)
         {
             foreach (string statement in Steps[version - 1](dialect))

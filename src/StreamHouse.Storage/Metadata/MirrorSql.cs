@@ -263,30 +263,8 @@ internal static class MirrorSql
     public static bool IsCopying(SqlSession session, TopicId topic) =>
         session.Scalar("SELECT 1 FROM mirrors WHERE topic_id = @id AND promoted_partitions = 0", ("@id", topic.Value)) is not null;
 
-    /// <summary>Refuses a change while a server would accept any append. A stopped node of a cluster counts, because it can return.</summary>
-    public static void RequireKnown(SqlSession session)
-    {
-        if (SessionSql.FindOlderServer(session, "knows_regions = 0", Migrations.WithRegions) is { } older)
-        {
-            throw new BrokerException(
-                BrokerErrorCode.InvalidConfig, $"Server '{older}' has a version without mirrors, seals and active-active topics. Upgrade it.");
-        }
-    }
-
-    /// <summary>Refuses the session of such a server while a topic needs them.</summary>
-    public static void RefuseOlder(SqlSession session, Session process)
-    {
-        if (!process.KnowsRegions
-            && TopicSql.List(session).Find(t => t.Config.IsSealed || t.Config.Merge != MergeKind.None || IsCopying(session, t.Id)) is { } topic)
-        {
-            throw new BrokerException(
-                BrokerErrorCode.InvalidConfig, $"Topic '{topic.Name}' is a mirror, sealed or active-active. Upgrade this server.");
-        }
-    }
-
     private static void Insert(SqlSession session, StoredMirror mirror, long producerIdBase)
     {
-        RequireKnown(session);
         session.Execute(
             "INSERT INTO mirrors (topic_id, version, promoted_partitions, document) VALUES (@id, @version, 0, @document)",
             ("@id", mirror.Topic.Value), ("@version", mirror.Version + 1),

@@ -89,7 +89,6 @@ internal static class QueueAdminSql
         {
             return;
         }
-        RequireKnown(session);
         if (GroupSql.Find(session, group) is not null)
         {
             throw new BrokerException(
@@ -120,15 +119,6 @@ internal static class QueueAdminSql
         session.Execute($"DELETE FROM queue_pages WHERE {OneQueue}", ("@group", group), ("@topic", topic.Value));
     }
 
-    /// <summary>Refuses a server that would let scheduled records expire.</summary>
-    public static void RefuseOlder(SqlSession session, Session process)
-    {
-        if (process is { KnowsQueues: false, IsAlone: false } && session.Scalar("SELECT 1 FROM queue_groups LIMIT 1") is not null)
-        {
-            throw new BrokerException(BrokerErrorCode.InvalidConfig, "The cluster has queues. Upgrade this server.");
-        }
-    }
-
     /// <summary>Lets partitions begin anew at offsets. A copy from a mirror's source changes only the rows that follow that source.</summary>
     public static void Restart(SqlSession session, string group, TopicId topic, IReadOnlyList<(int Partition, long Offset)> starts, bool isCopy)
     {
@@ -152,10 +142,6 @@ internal static class QueueAdminSql
             starts, ["@group", "@topic", "@partition", "@offset"],
             (start, values) => (values[0], values[1], values[2], values[3]) = (group, topic.Value, start.Partition, start.Offset));
 
-    /// <summary>Names a server that has no queues. A stopped node of a Raft cluster counts.</summary>
-    public static string? FindOlderServer(SqlSession session) =>
-        SessionSql.FindOlderServer(session, "knows_queues = 0 AND alone = 0", Migrations.WithQueues);
-
     // All versions rise, because the child of a split must wait for a reset parent again.
     private static void Reset(SqlSession session, QueueStarts starts)
     {
@@ -175,14 +161,6 @@ internal static class QueueAdminSql
         if (!session.LockShared("SELECT 1 FROM queue_groups WHERE group_id = @group AND members IS NULL", ("@group", group)))
         {
             throw new BrokerException(BrokerErrorCode.GroupNotEmpty, GroupErrors.MessageOf(BrokerErrorCode.GroupNotEmpty));
-        }
-    }
-
-    private static void RequireKnown(SqlSession session)
-    {
-        if (FindOlderServer(session) is { } older)
-        {
-            throw new BrokerException(BrokerErrorCode.UpgradeNeeded, $"Server '{older}' has a version without queues. Upgrade it.");
         }
     }
 }

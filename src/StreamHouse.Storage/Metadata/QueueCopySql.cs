@@ -109,7 +109,7 @@ internal static class QueueCopySql
         (row.StartOffset, row.Counts.Dead, row.Counts.Expired) == (start.Offset, start.Dead?.Failed ?? 0, start.Dead?.Expired ?? 0);
 
     private static bool MayShare(SqlSession session, string group) =>
-        QueueAdminSql.IsGroup(session, group) || (GroupSql.Find(session, group) is null && QueueAdminSql.FindOlderServer(session) is null);
+        QueueAdminSql.IsGroup(session, group) || GroupSql.Find(session, group) is null;
 
     // The store has no random numbers. Each deletion of a queue raises the cluster's version, so no late write fits this one.
     private static long NewVersion(SqlSession session) =>

@@ -16,11 +16,6 @@ internal static class ReplicaSql
     public static bool CreateTopic(SqlSession session, TopicDescription topic, IReadOnlyList<ReplicaSet> replicas)
     {
         TopicSql.Create(session, topic);
-        if (session.Query("SELECT agent_id FROM sessions WHERE knows_quorums = 0 ORDER BY agent_id", row => row.Text(0)) is [string older, ..])
-        {
-            throw new BrokerException(
-                BrokerErrorCode.InvalidConfig, $"Server '{older}' has a version without quorum topics. Upgrade it, or use the durability 'object'.");
-        }
         return Place(session, topic.Id, topic.Partitions, replicas);
     }
 

@@ -11,8 +11,7 @@ internal static class SessionSql
     private const string Nodes =
         """
         SELECT s.incarnation, s.agent_id, s.endpoints, s.zone, s.agent_group, s.capacity, s.program_version, a.node_id, s.draining, s.expires_at,
-               s.object_written_at, s.unreachable, s.alone, s.fault, a.draining, s.reads_references, s.sends_secret, s.knows_transactions,
-               s.broker_ids, s.knows_quorums, s.holder_id, s.knows_checkpoints, s.knows_regions, s.knows_elasticity, s.is_cold, s.knows_queues
+               s.object_written_at, s.unreachable, s.alone, s.fault, a.draining, s.broker_ids, s.holder_id, s.is_cold
           FROM sessions s JOIN agents a ON a.agent_id = s.agent_id ORDER BY a.node_id
         """;
 
@@ -49,28 +48,22 @@ internal static class SessionSql
         {
             session.Execute("UPDATE agents SET draining = 0 WHERE agent_id = @agent", ("@agent", process.AgentId));
         }
+
+        // Servers of 0.6.0 read the columns from reads_references on.
         session.Execute(
             $"""
             INSERT INTO sessions (
                 incarnation, agent_id, endpoints, zone, agent_group, capacity, program_version, shared_settings, alone, expires_at, steady_since,
-                draining, reads_references, sends_secret, knows_transactions, knows_quorums, holder_id, knows_checkpoints, knows_regions,
-                knows_elasticity, is_cold, knows_queues)
+                draining, holder_id, is_cold,
+                reads_references, sends_secret, knows_transactions, knows_quorums, knows_checkpoints, knows_regions, knows_elasticity, knows_queues)
             VALUES (
                 @incarnation, @agent, @endpoints, @zone, @group, @capacity, @version, @settings, @alone, {session.Dialect.Now} + @ttl, {session.Dialect.Now},
-                (SELECT draining FROM agents WHERE agent_id = @agent), @references, @sendsSecret, @transactions,
-                @quorums, @holder, @checkpoints, @regions, @elasticity, @cold, @queues)
+                (SELECT draining FROM agents WHERE agent_id = @agent), @holder, @cold, 1, 1, 1, 1, 1, 1, 1, 1)
             """,
             ("@incarnation", process.Incarnation), ("@agent", process.AgentId), ("@endpoints", SqlJson.Write(process.Endpoints)),
             ("@zone", process.Zone), ("@group", process.AgentGroup), ("@capacity", process.Capacity), ("@version", process.Version),
-            ("@references", process.ReadsReferences ? 1 : 0), ("@sendsSecret", process.SendsSecret ? 1 : 0),
-            ("@transactions", process.KnowsTransactions ? 1 : 0), ("@quorums", process.KnowsQuorums ? 1 : 0), ("@holder", process.Holder),
-            ("@checkpoints", process.KnowsCheckpoints ? 1 : 0), ("@regions", process.KnowsRegions ? 1 : 0),
-            ("@elasticity", process.KnowsElasticity ? 1 : 0), ("@cold", process.IsCold ? 1 : 0), ("@queues", process.KnowsQueues ? 1 : 0),
+            ("@holder", process.Holder), ("@cold", process.IsCold ? 1 : 0),
             ("@settings", SqlJson.Write(process.SharedSettings)), ("@alone", process.IsAlone ? 1 : 0), ("@ttl", (long?)timeToLive?.TotalMilliseconds));
-        BranchSql.RefuseOlder(session, process);
-        MirrorSql.RefuseOlder(session, process);
-        SplitSql.RefuseOlder(session, process);
-        QueueAdminSql.RefuseOlder(session, process);
         HolderSql.Register(session, process, registered);
         BrokerIdSql.Assign(session, process, number, registered);
         SettingSql.AddStart(session, process.Incarnation);
@@ -195,17 +188,6 @@ internal static class SessionSql
             ("@impaired", impaired ? 1 : 0), ("@agent", agentId)) > 0;
     }
 
-    /// <summary>Names a server that lacks a feature. A stopped node of a Raft cluster counts, because it can return.</summary>
-    /// <param name="session">The transaction.</param>
-    /// <param name="lacksFeature">A condition on the table <c>sessions</c>.</param>
-    /// <param name="schemaVersion">The first schema version with the feature.</param>
-    public static string? FindOlderServer(SqlSession session, string lacksFeature, int schemaVersion) => session.Query(
-        $"""
-        SELECT agent_id FROM sessions WHERE {lacksFeature}
-        UNION ALL SELECT name FROM raft_nodes WHERE schema_version < {schemaVersion} AND state <> {(int)NodeState.Left}
-        """,
-        static row => row.Text(0)).FirstOrDefault();
-
     public static List<ClusterNode> ListNodes(SqlSession session)
     {
         long now = session.Scalar($"SELECT {session.Dialect.Now}")!.Value;
@@ -259,11 +241,7 @@ internal static class SessionSql
         new Session(row.Guid(0), row.Text(1), SqlJson.Read(row.Text(2)))
         {
             Zone = row.TextOrNull(3) ?? "", AgentGroup = row.TextOrNull(4) ?? "", Capacity = row.Int(5), Version = row.Text(6),
-            IsAlone = row.Int(12) == 1, ReadsReferences = row.Int(15) == 1, SendsSecret = row.Int(16) == 1, KnowsTransactions = row.Int(17) == 1,
-            KnowsQuorums = row.Int(19) == 1,
-            KnowsCheckpoints = row.Int(21) == 1, KnowsRegions = row.Int(22) == 1,
-            KnowsElasticity = row.Int(23) == 1, IsCold = row.Int(24) == 1, KnowsQueues = row.Int(25) == 1,
-            Holder = row.Int(20),
+            IsAlone = row.Int(12) == 1, Holder = row.Int(16), IsCold = row.Int(17) == 1,
         },
         row.Int(7), row.Int(8) == 1, !row.IsNull(9) && row.Long(9) <= now,
         new SessionReport(
@@ -274,6 +252,6 @@ internal static class SessionSql
         })
     {
         IsImpaired = row.Int(8) == 1 && row.Int(14) == 0,
-        BrokerIds = row.TextOrNull(18) is { } ids ? BrokerIdSql.Read(ids) : null,
+        BrokerIds = row.TextOrNull(15) is { } ids ? BrokerIdSql.Read(ids) : null,
     };
 }

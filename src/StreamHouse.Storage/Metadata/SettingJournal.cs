@@ -1,4 +1,5 @@
 using System.Globalization;
+using StreamHouse.Contracts.Cluster;
 
 namespace StreamHouse.Storage.Metadata;
 
@@ -101,6 +102,9 @@ internal static class SettingJournal
 
     private static string RowOf(string prefix, long version) => string.Create(CultureInfo.InvariantCulture, $"{prefix}{version:D19}");
 
-    private static bool HasOlderServer(SqlSession session) =>
-        SessionSql.FindOlderServer(session, "program_version LIKE '0._.%' AND program_version < '0.7'", Migrations.WithChangeIndexes) is not null;
+    private static bool HasOlderServer(SqlSession session) => session.Scalar(
+        $"""
+        SELECT 1 FROM sessions WHERE program_version LIKE '0._.%' AND program_version < '0.7'
+        UNION ALL SELECT 1 FROM raft_nodes WHERE schema_version < {Migrations.WithChangeIndexes} AND state <> {(int)NodeState.Left}
+        """) is not null;
 }

@@ -87,7 +87,6 @@ internal static class SplitSql
     /// <summary>Adds rows, and opens the children that have an offset.</summary>
     public static void Store(SqlSession session, TopicId topic, TopicSplits splits)
     {
-        RequireKnown(session);
         session.ExecuteMany(
             $"""
             INSERT INTO splits ({Columns}) VALUES (@id, @child, @parent, @partitioner, @started, @end, @opened)
@@ -144,26 +143,6 @@ internal static class SplitSql
 
     public static bool IsSplit(SqlSession session, TopicId topic) =>
         session.Scalar("SELECT 1 FROM splits WHERE topic_id = @id LIMIT 1", ("@id", topic.Value)) is not null;
-
-    /// <summary>Refuses the session of a program that would let keys into any partition.</summary>
-    public static void RefuseOlder(SqlSession session, Session process)
-    {
-        if (!process.KnowsElasticity && session.Query(
-            "SELECT name FROM topics WHERE deleted_at IS NULL AND id IN (SELECT topic_id FROM splits) LIMIT 1", static row =>
-                row.Text(0)) is [string topic])
-        {
-            throw new BrokerException(BrokerErrorCode.InvalidConfig, $"Topic '{topic}' was split. Upgrade this server.");
-        }
-    }
-
-    // A stopped node of a cluster counts, because it can return.
-    private static void RequireKnown(SqlSession session)
-    {
-        if (SessionSql.FindOlderServer(session, "knows_elasticity = 0", Migrations.WithElasticity) is { } older)
-        {
-            throw new BrokerException(BrokerErrorCode.InvalidConfig, $"Server '{older}' has a version without splits. Upgrade it.");
-        }
-    }
 
     private static Dictionary<TopicId, TopicSplits> Read(SqlSession session, IEnumerable<TopicId> topics)
     {

@@ -85,7 +85,7 @@ public sealed partial class SqlMetadataStore : IMetadataStore, IOwnerStore, IAcc
     {
         try
         {
-            await sql.WriteAsync(Migrations.Apply, ct);
+            await sql.WriteAsync(OldReleases.MigrateWithoutThem, ct);
             if (sql is PostgresExecutor)
             {
                 await sql.QueryAsync(PostgresRights.Require, ct);

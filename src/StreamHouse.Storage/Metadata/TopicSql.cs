@@ -38,10 +38,6 @@ internal static class TopicSql
     /// <summary>Adds the rows of a topic and of its leases.</summary>
     public static bool Insert(SqlSession session, TopicDescription topic, long version)
     {
-        if (topic.Config.IsSealed || topic.Config.Merge != MergeKind.None)
-        {
-            MirrorSql.RequireKnown(session);
-        }
         session.Execute(
             """
             INSERT INTO topics (id, name, partitions, durability, config, created_at, agent_group, changed)
@@ -98,10 +94,6 @@ internal static class TopicSql
             .SingleOrDefault() ?? throw Unknown(topic);
         Dictionary<string, string> stored = SqlJson.Read(text);
         TopicConfig config = SplitSql.CheckConfig(session, topic, ReadConfig(stored), change(ReadConfig(stored)));
-        if (config.IsSealed && !ReadConfig(stored).IsSealed)
-        {
-            MirrorSql.RequireKnown(session);
-        }
         session.Execute(
             "UPDATE topics SET config = @config, agent_group = @group, changed = @version WHERE id = @id",
             ("@config", SqlJson.Write(config.Overrides.Concat(stored.Where(IsOfNewerVersion)))), ("@group", config.AgentGroup),

@@ -17,7 +17,7 @@ public sealed class ConsoleGateTests(ConsoleFixture fixture) : BrowserTest(fixtu
     {
         using HttpClient http = Connect(Fixture.Server.Http);
         (await http.GetAsync("/topics?a=b")).Headers.Location!.ToString().ShouldBe("/login?next=%2Ftopics%3Fa%3Db");
-        (await http.GetAsync("/guides/console")).StatusCode.ShouldBe(HttpStatusCode.Unauthorized);
+        (await http.GetAsync("/guides/use/console")).StatusCode.ShouldBe(HttpStatusCode.Unauthorized);
 
         HttpResponseMessage login = await LogInAsync(http, "admin", "admin-secret", "?next=//evil.example");
         login.Headers.Location!.ToString().ShouldBe("/");
@@ -26,7 +26,7 @@ public sealed class ConsoleGateTests(ConsoleFixture fixture) : BrowserTest(fixtu
         http.DefaultRequestHeaders.Add("Cookie", cookie.Split(';')[0]);
 
         (await http.GetAsync("/")).Headers.GetValues("Content-Security-Policy").Single().ShouldStartWith("default-src 'none'; script-src 'self';");
-        (await http.GetAsync("/guides/console")).StatusCode.ShouldBe(HttpStatusCode.OK);
+        (await http.GetAsync("/guides/use/console")).StatusCode.ShouldBe(HttpStatusCode.OK);
         foreach (string path in (string[])["/v1/topics", "/metrics", "/openapi/v1.json", "/_console/..%2Fv1/topics", "/guides/../v1/audit"])
         {
             (await http.GetAsync(path)).StatusCode.ShouldBeOneOf([HttpStatusCode.Unauthorized, HttpStatusCode.NotFound], path);

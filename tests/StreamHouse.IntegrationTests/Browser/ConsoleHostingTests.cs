@@ -29,7 +29,7 @@ public sealed class ConsoleHostingTests(ConsoleFixture fixture) : BrowserTest(fi
         ];
         await using ServerProcess server = await TestSite.Busy.With(settings).StartProcessAsync();
         using HttpClient curl = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = server.Http };
-        (await curl.GetStringAsync("/")).ShouldContain("/guides/console");
+        (await curl.GetStringAsync("/")).ShouldContain("/guides/use/console");
         (await curl.PostAsync("/v1/topics", new StringContent("""{"name":"first"}""", null, "application/json"))).EnsureSuccessStatusCode();
         (await HasLoadedBlazorAsync(server)).ShouldBeFalse();
 

@@ -180,7 +180,6 @@ public sealed class AdminServiceTests(SharedServer server) : IClassFixture<Share
         named.Offsets.Select(o => (o.Partition, o.Offset)).ShouldBe([(0, 5L), (2, -1L)]);
         all.Offsets.Select(o => (o.Topic, o.Partition, o.Offset, o.Metadata)).ShouldBe([(topic, 0, 5L, "note"), (topic, 1, 6L, "note")], ignoreOrder: true);
         all.Offsets.ShouldAllBe(o => o.CommittedMs > 1_700_000_000_000);
-        (await CallAsync(AdminService.ListGroups, new ListGroupsRequest())).Groups.ShouldContain(group);
         (await RefusalAsync(AdminService.FetchGroupOffsets, new FetchGroupOffsetsRequest())).StatusCode.ShouldBe(StatusCode.InvalidArgument);
 
         Task CommitAsync(params (int Partition, long Offset)[] offsets)

@@ -73,8 +73,8 @@ public sealed class GroupServiceTests(SharedServer server) : IClassFixture<Share
         (await RefusalAsync(GroupService.Commit, commit)).ShouldBe(ErrorCode.GroupNotEmpty);
         (await RefusalAsync(GroupService.Delete, new DeleteGroupRequest { Group = _group })).ShouldBe(ErrorCode.GroupNotEmpty);
 
-        FetchOffsetsResponse fetched = await CallAsync(
-            GroupService.Fetch, new FetchOffsetsRequest { Group = _group, Topics = { new TopicPartitions { Topic = topic } } });
+        FetchGroupOffsetsResponse fetched = await CallAsync(
+            AdminService.FetchGroupOffsets, new FetchGroupOffsetsRequest { Group = _group, Topic = topic, Partitions = { 0, 1 } });
         fetched.Offsets.Select(o => (o.Partition, o.Offset, o.LeaderEpoch, o.Metadata)).ShouldBe([(0, 5L, 3L, "note"), (1, -1L, -1L, "")]);
 
         await CallAsync(GroupService.Leave, new LeaveGroupRequest { Group = _group, Members = { new LeavingMember { MemberId = member.MemberId } } });
@@ -95,7 +95,8 @@ public sealed class GroupServiceTests(SharedServer server) : IClassFixture<Share
 
         foreach (string group in new[] { _group, $"{_group}-admin" })
         {
-            (await CallAsync(GroupService.Fetch, new FetchOffsetsRequest { Group = group })).Offsets.ShouldHaveSingleItem().LeaderEpoch.ShouldBe(-1);
+            FetchGroupOffsetsResponse fetched = await CallAsync(AdminService.FetchGroupOffsets, new FetchGroupOffsetsRequest { Group = group });
+            fetched.Offsets.ShouldHaveSingleItem().LeaderEpoch.ShouldBe(-1);
         }
     }
 

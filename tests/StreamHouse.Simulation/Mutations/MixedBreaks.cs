@@ -19,7 +19,7 @@ internal static class MixedBreaks
         new(WipeWithoutCopies, "StopCheck", "CheckCopies(node)", "null"),
         new(IgnorePausedCleanup, "FollowedSettings", "setting.Name is TopicConfig.PartitionerName or TopicConfig.CleanupPausedName",
             "setting.Name is TopicConfig.PartitionerName"),
-        new(DropOffsetsAtReset, "MirrorRestarts", "services.IsUpgraded() ? kept : null", "null"),
+        new(DropOffsetsAtReset, "MirrorRestarts", "?? topic, ct, «kept»);", "null"),
         new(PromoteWithoutSchemas, "Promoter", "await schemas.CatchUpAsync(mirror.Link, mirror.Source, mirror.Topic, ct)", "null"),
         new(ForgetJoinedEnd, "ChildGate", "_joined?.Find(child)", "null"),
         new(RestartUnderMembers, "MirrorRestarts", "StoredReaders.Reads(g, topic.Name)", "false"),

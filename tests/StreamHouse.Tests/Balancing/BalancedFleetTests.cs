@@ -66,22 +66,6 @@ public sealed class BalancedFleetTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task No_agent_reports_or_balances_while_an_older_server_has_a_session()
-    {
-        await SetAsync("load");
-        Session older = new(Guid.NewGuid(), "older", new Dictionary<string, string>()) { AgentGroup = Group, Capacity = 0 };
-        await _rig.Store.RegisterSessionAsync(older, TimeSpan.FromMinutes(5), Ct);
-        int intervals = 0;
-
-        await UntilAsync(() => Task.FromResult(++intervals == 3));
-
-        (await _rig.Store.ListLoadsAsync(Group, Ct)).ShouldBeEmpty();
-        (await _api.Broker.Loads.PlanAsync(Ct)).Summary.ShouldBe("Server 'older' has a version without the balancer. Upgrade it.");
-        await _rig.Store.CloseSessionAsync(older.Incarnation, Ct);
-        await UntilAsync(async () => (await _api.Broker.Loads.PlanAsync(Ct)).Made.Count == 1);
-    }
-
-    [Fact]
     public async Task A_wrong_value_of_the_setting_is_refused() =>
         (await Should.ThrowAsync<BrokerException>(SetAsync("on"))).Message.ShouldContain("load or off");
 

@@ -15,7 +15,7 @@ internal sealed class PaperFleet(int agents)
     public List<ClusterNode> Nodes { get; } =
     [
         .. Enumerable.Range(1, agents).Select(n => new ClusterNode(
-            new(IdOf(n), $"n{n}", new Dictionary<string, string>()) { Holder = n, KnowsElasticity = true }, n, false, false, SessionReport.None)),
+            new(IdOf(n), $"n{n}", new Dictionary<string, string>()) { Holder = n }, n, false, false, SessionReport.None)),
     ];
 
     public List<Lease> Rows { get; } = [];

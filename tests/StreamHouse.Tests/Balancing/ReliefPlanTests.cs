@@ -116,7 +116,7 @@ public sealed class ReliefPlanTests
     }
 
     [Fact]
-    public void The_balancer_waits_for_missing_old_and_outdated_reports_for_replicas_and_for_older_servers()
+    public void The_balancer_waits_for_missing_old_and_outdated_reports_and_for_replicas()
     {
         PaperFleet fleet = new PaperFleet(2).Lead(1, 100, 100, 100).Replicate([2], 0);
         List<ReportedLoad> before = fleet.Report();
@@ -133,8 +133,6 @@ public sealed class ReliefPlanTests
 
         fleet.Rows[3] = fleet.Rows[3] with { Replicas = fleet.Rows[3].Replicas!.MoveTo([1], 1) };
         fleet.Picture().ExplainWait()!.ShouldContain("replicas come first");
-        fleet.Nodes[1] = fleet.Nodes[1] with { Session = fleet.Nodes[1].Session with { KnowsElasticity = false } };
-        fleet.Picture().ExplainRest()!.ShouldContain("Upgrade it");
     }
 
     [Fact]
@@ -152,9 +150,6 @@ public sealed class ReliefPlanTests
         fleet.Balance = "off";
         Leaders(fleet).ShouldBe(normal);
         fleet.Balance = "load";
-        fleet.Nodes[2] = fleet.Nodes[2] with { Session = fleet.Nodes[2].Session with { KnowsElasticity = false } };
-        Leaders(fleet).ShouldBe(normal);
-        fleet.Nodes[2] = fleet.Nodes[2] with { Session = fleet.Nodes[2].Session with { KnowsElasticity = true } };
         fleet.Nodes[1] = fleet.Nodes[1] with { IsDraining = true };
         Leaders(fleet).ShouldNotContain("n2");
     }

@@ -66,8 +66,6 @@ public sealed class NewTopicTests : IAsyncLifetime
             p => consumer.FetchAsync(new() { Topic = "t", Partition = p }).ResponseAsync,
             p => consumer.Subscribe(new() { Topic = "t", Partitions = { new PartitionStart { Partition = p } } }).ResponseStream.MoveNext(Ct),
             p => new AdminService.AdminServiceClient(server.Channel).ListOffsetsAsync(new() { Topic = "t", Partitions = { p } }).ResponseAsync,
-            p => new GroupService.GroupServiceClient(server.Channel)
-                .FetchAsync(new() { Group = "g", Topics = { new TopicPartitions { Topic = "t", Partitions = { p } } } }).ResponseAsync,
         ];
 
         foreach ((int index, Func<int, Task> read) in reads.Index())

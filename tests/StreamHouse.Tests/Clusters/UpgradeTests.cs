@@ -1,6 +1,3 @@
-using StreamHouse.Broker.Cluster;
-using StreamHouse.Broker.Quorum.Replicas;
-using StreamHouse.Contracts;
 using StreamHouse.Replication;
 using StreamHouse.Replication.Nodes;
 using StreamHouse.Replication.Ports;
@@ -35,21 +32,26 @@ public sealed class UpgradeTests
     }
 
     [Fact]
-    public async Task A_stopped_node_without_quorum_topics_keeps_them_out_and_delays_no_other_topic()
+    public async Task A_node_names_the_release_before_060_that_it_waits_for_and_starts_once_all_are_upgraded()
     {
         await using BareNodes nodes = new();
-        await Task.WhenAll(
-            nodes.StartAsync("a"), nodes.StartAsync("b"), nodes.StartAsync("c", (options, ports) => new(options with { Schema = 26 }, ports)));
-        await nodes.StopAsync("c");
-        ClusterFollower cluster = new(nodes["a"].Metadata.Store, TimeProvider.System);
-        ReplicaRules rules = new(cluster, new(), nodes["a"].MeasureCluster, new ManualTimeProvider(), new());
+        await Task.WhenAll(nodes.Site.Seeds.Select(name => nodes.StartAsync(name, CreateOld)));
+        await Eventually.TrueAsync(() => nodes["a"].Roster!.Nodes.Count(node => node.IsTooOld()) == 3);
+        foreach (string name in nodes.Site.Seeds)
+        {
+            await nodes.StopAsync(name);
+        }
 
-        await rules.AwaitHoldersAsync(durability: null, factor: null, CancellationToken.None).WaitAsync(Eventually.Limit);
-        Should.Throw<BrokerException>(() => rules.BeginPlacing()(1, new(Factor: 3))).Message.ShouldStartWith("Server 'c' has a version without");
+        ReplicatedNode? first = null;
+        Task starting = nodes.StartAsync("a", (options, ports) => first = new(options, ports));
 
-        await nodes.StartAsync("c");
-        await Eventually.TrueAsync(() => nodes["a"].MeasureCluster().Older is null);
+        await Eventually.TrueAsync(() => first?.WaitsFor.EndsWith("Upgrade through 0.6.0, or stop all servers first.", StringComparison.Ordinal) == true);
+        await Task.WhenAll(starting, nodes.StartAsync("b"), nodes.StartAsync("c"));
+        await Eventually.TrueAsync(() => !nodes["a"].Roster!.Nodes.Any(node => node.IsTooOld()));
     }
+
+    private static ReplicatedNode CreateOld(NodeOptions options, NodePorts ports) =>
+        new(options with { Version = "0.5.0", Schema = Migrations.WithQueues - 1 }, ports);
 
     private static ReplicatedNode CreateNewer(NodeOptions options, NodePorts ports) =>
         new(options with { Version = "99.0.0", Schema = Migrations.Current + 1, Migrate = Migrate }, ports);

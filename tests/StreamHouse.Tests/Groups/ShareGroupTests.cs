@@ -185,19 +185,6 @@ public sealed class ShareGroupTests
         (await Should.ThrowAsync<BrokerException>(rig.Store.SaveGenerationAsync(late, null, Ct, lease))).Code.ShouldBe(BrokerErrorCode.NotLeader);
     }
 
-    [Fact]
-    public async Task No_group_is_made_while_an_older_server_runs()
-    {
-        await using ClusterRig rig = await ClusterRig.StartAsync();
-        LocalBroker broker = (await rig.AddAsync("a")).Broker;
-        await rig.FindCoordinatorAsync("g");
-        await rig.Store.RegisterSessionAsync(
-            new(Guid.NewGuid(), "old", new Dictionary<string, string>()) { Capacity = 0 }, TimeSpan.FromMinutes(5), Ct);
-
-        (await BeatAsync(broker, "m", 0, ["t"])).Error.ShouldBe(BrokerErrorCode.UpgradeNeeded);
-        (await broker.Groups.DescribeAsync("g", Ct)).State.ShouldBe(GroupState.Dead);
-    }
-
     private static async Task<MemberHeartbeatResult> JoinAsync(IBroker broker, string member)
     {
         MemberHeartbeatResult joined = await BeatAsync(broker, member, MemberHeartbeat.JoinEpoch, ["t"]);

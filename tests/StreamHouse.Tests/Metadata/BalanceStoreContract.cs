@@ -104,7 +104,7 @@ public abstract class BalanceStoreContract : MetadataStoreContract
     {
         BalancePlan plan = await PlanAsync();
         await Store.CloseSessionAsync(Me, Ct);
-        Session agent = new(Me, "a", new Dictionary<string, string>()) { KnowsQuorums = true };
+        Session agent = new(Me, "a", new Dictionary<string, string>());
         await Store.RegisterSessionAsync(agent, null, Ct);
         TopicDescription topic = new(new(Id(9)), "replicated", 1, Durability.Quorum, TopicConfig.Default, Clock.GetUtcNow());
         await Store.CreateQuorumTopicAsync(topic, [ReplicaSet.Found([1, 2, 3])], Ct);

@@ -78,15 +78,6 @@ public abstract class HoldStoreContract : MetadataStoreContract
         (await Store.ListLeasesAsync(Ct)).ShouldAllBe(lease => lease.Partition.Topic == original.Id && !lease.TopicDeleted);
     }
 
-    [Fact]
-    public async Task Session_of_an_older_version_is_named()
-    {
-        await Store.RegisterSessionAsync(new Session(Id(1), "new", new Dictionary<string, string>()) { KnowsCheckpoints = true }, TimeSpan.FromMinutes(1), Ct);
-        (await ReadAsync()).OlderServer.ShouldBeNull();
-        await RegisterAsync(Id(2), TimeSpan.FromMinutes(1), "old");
-        (await ReadAsync()).OlderServer.ShouldBe("old");
-    }
-
     private Task<RecoveryState> ReadAsync() => Store.ReadRecoveryAsync(withChanges: false, Ct);
 
     private async Task<IEnumerable<string>> ListDueAsync() => (await Store.ListPendingDeletesAsync(TimeSpan.Zero, 10, Ct)).Select(due => due.Key);

@@ -69,7 +69,7 @@ public abstract class MirrorStoreContract : MetadataStoreContract
     [Fact]
     public async Task Sealed_topic_becomes_a_mirror_only_with_its_final_offsets()
     {
-        await JoinAsync(knowsRegions: true);
+        await RegisterAsync(Me, TimeSpan.FromMinutes(1), "agent");
         TopicId id = (await CreateTopicAsync("t", partitions: 1)).Id;
         Lease lease = await TakeAsync(new(id, 0), Me);
         await Store.CommitOffsetsAsync("g", [new GroupOffset(lease.Partition, 1, 3, null, Clock.GetUtcNow())], Ct);
@@ -94,7 +94,7 @@ public abstract class MirrorStoreContract : MetadataStoreContract
     [InlineData(true, 0)]
     public async Task Queue_with_held_records_follows_after_a_failback_until_a_write_has_a_take(bool hasTake, long start)
     {
-        Session process = new(Me, "me", new Dictionary<string, string>()) { KnowsRegions = true, KnowsQueues = true };
+        Session process = new(Me, "me", new Dictionary<string, string>());
         await Store.RegisterSessionAsync(process, null, Ct);
         TopicId id = (await CreateTopicAsync("t", partitions: 1)).Id;
         Lease lease = await TakeAsync(new(id, 0), Me);
@@ -113,7 +113,7 @@ public abstract class MirrorStoreContract : MetadataStoreContract
     [Fact]
     public async Task Copied_queue_follows_in_a_new_partition_that_its_leader_has_opened_first()
     {
-        Session process = new(Me, "me", new Dictionary<string, string>()) { KnowsRegions = true, KnowsQueues = true };
+        Session process = new(Me, "me", new Dictionary<string, string>());
         await Store.RegisterSessionAsync(process, null, Ct);
         TopicDescription topic = new(new(Id(8)), "t", 1, Durability.Object, TopicConfig.Default, Clock.GetUtcNow());
         await Store.CreateMirrorAsync(topic, null, MirrorOf(topic.Id), null, ProducerIdBase, Ct);
@@ -130,7 +130,7 @@ public abstract class MirrorStoreContract : MetadataStoreContract
     [Fact]
     public async Task Late_offsets_of_a_deleted_mirror_create_no_group()
     {
-        Session process = new(Me, "me", new Dictionary<string, string>()) { KnowsRegions = true, KnowsQueues = true };
+        Session process = new(Me, "me", new Dictionary<string, string>());
         await Store.RegisterSessionAsync(process, null, Ct);
         TopicDescription topic = new(new(Id(8)), "t", 1, Durability.Object, TopicConfig.Default, Clock.GetUtcNow());
         await Store.CreateMirrorAsync(topic, null, MirrorOf(topic.Id), null, ProducerIdBase, Ct);
@@ -176,35 +176,11 @@ public abstract class MirrorStoreContract : MetadataStoreContract
         (await Store.ReadLinksAsync(Ct) is { Patterns: [], Regions: [] }).ShouldBeTrue();
     }
 
-    [Fact]
-    public async Task Mirrors_seals_and_merges_wait_for_older_servers_and_then_keep_them_out()
-    {
-        await JoinAsync(knowsRegions: false);
-        TopicDescription topic = await CreateTopicAsync("t");
-        TopicDescription other = topic with { Id = new(Id(9)), Name = "other" };
-        foreach (Func<Task> change in new Func<Task>[]
-        {
-            () => Store.CreateMirrorAsync(other, null, MirrorOf(other.Id), null, ProducerIdBase, Ct),
-            () => Store.CreateTopicAsync(other with { Config = TopicConfig.Default.With(TopicConfig.MergeName, "lww") }, Ct),
-            () => Store.ChangeTopicConfigAsync(topic.Id, c => c.With(TopicConfig.SealedName, "true"), Ct),
-        })
-        {
-            (await Should.ThrowAsync<BrokerException>(change)).Message.ShouldContain("Server 'agent' has a version without mirrors");
-        }
-        await Store.CloseSessionAsync(Me, Ct);
-        await Store.CreateMirrorAsync(other, null, MirrorOf(other.Id), null, ProducerIdBase, Ct);
-
-        (await Should.ThrowAsync<BrokerException>(() => JoinAsync(knowsRegions: false))).Message.ShouldContain("Topic 'other'");
-    }
-
     private static StoredMirror MirrorOf(TopicId topic) => new(topic, "east", "t", "cluster", Id(7), ".*") { BytesPerSecond = 9, Generation = 1 };
-
-    private Task<int> JoinAsync(bool knowsRegions) => Store.RegisterSessionAsync(
-        new Session(Me, "agent", new Dictionary<string, string>()) { KnowsRegions = knowsRegions }, TimeSpan.FromMinutes(1), Ct);
 
     private async Task<(StoredMirror, Lease)> CreateMirrorAsync()
     {
-        await JoinAsync(knowsRegions: true);
+        await RegisterAsync(Me, TimeSpan.FromMinutes(1), "agent");
         TopicDescription topic = new(new(Id(8)), "t", 1, Durability.Object, TopicConfig.Default, Clock.GetUtcNow());
         await Store.CreateMirrorAsync(topic, null, MirrorOf(topic.Id), null, ProducerIdBase, Ct);
         StoredMirror stored = (await Store.ReadLinksAsync(Ct)).Mirrors.Single();

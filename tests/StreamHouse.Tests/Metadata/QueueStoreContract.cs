@@ -89,18 +89,14 @@ public abstract class QueueStoreContract : MetadataStoreContract
     }
 
     [Fact]
-    public async Task Queues_exclude_older_servers_and_consumer_groups()
+    public async Task Queue_cannot_take_the_id_of_a_consumer_group()
     {
         TopicId topic = (await CreateTopicAsync()).Id;
         await Store.CommitOffsetsAsync("plain", [new GroupOffset(new(topic, 0), 0, -1, null, Clock.GetUtcNow())], Ct);
-        await RegisterAsync(Id(2), TimeSpan.FromMinutes(1));
         QueueStarts starts = new("g", topic, [0], [], 1, Resets);
 
-        await RefusedAsync(() => Store.StartQueueAsync(starts, Ct), BrokerErrorCode.UpgradeNeeded);
-        await Store.CloseSessionAsync(Id(2), Ct);
         await RefusedAsync(() => Store.StartQueueAsync(starts with { Group = "plain" }, Ct), BrokerErrorCode.InconsistentGroupProtocol);
         (await Store.StartQueueAsync(starts, Ct)).ShouldBeTrue();
-        await RefusedAsync(() => RegisterAsync(Id(3), TimeSpan.FromMinutes(1)), BrokerErrorCode.InvalidConfig);
     }
 
     private static async Task RefusedAsync(Func<Task> call, BrokerErrorCode code) =>
@@ -108,7 +104,7 @@ public abstract class QueueStoreContract : MetadataStoreContract
 
     private async Task<TopicId> CreateAsync()
     {
-        await Store.RegisterSessionAsync(new Session(Me, "me", new Dictionary<string, string>()) { KnowsQueues = true }, null, Ct);
+        await Store.RegisterSessionAsync(new Session(Me, "me", new Dictionary<string, string>()), null, Ct);
         TopicId topic = (await CreateTopicAsync(partitions: 2)).Id;
         (await Store.StartQueueAsync(new("g", topic, [5, 6], [], 1L << 51, Resets), Ct)).ShouldBeTrue();
         return topic;

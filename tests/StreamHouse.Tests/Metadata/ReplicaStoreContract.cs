@@ -64,16 +64,10 @@ public abstract class ReplicaStoreContract : MetadataStoreContract
     }
 
     [Fact]
-    public async Task Older_servers_and_quorum_topics_exclude_each_other()
+    public async Task Quorum_topic_keeps_a_unified_server_out()
     {
-        await RegisterAsync(Id(8), agent: "older");
-        (await Should.ThrowAsync<BrokerException>(CreateAsync())).Message.ShouldContain("'older'");
-        (await Store.ListTopicsAsync(Ct)).ShouldBeEmpty();
-
-        await Store.CloseSessionAsync(Id(8), Ct);
         await CreateAsync();
 
-        (await Should.ThrowAsync<BrokerException>(RegisterAsync(Id(9)))).Message.ShouldContain("Upgrade");
         (await Should.ThrowAsync<BrokerException>(Store.RegisterSessionAsync(SessionOf(9) with { IsAlone = true }, null, Ct)))
             .Message.ShouldContain("unified server");
     }
@@ -127,7 +121,7 @@ public abstract class ReplicaStoreContract : MetadataStoreContract
     }
 
     private static Session SessionOf(int holder) =>
-        new(Id(holder), $"agent-{holder}", new Dictionary<string, string>()) { KnowsQuorums = true, Holder = holder, HolderAddress = $"host-{holder}:1" };
+        new(Id(holder), $"agent-{holder}", new Dictionary<string, string>()) { Holder = holder, HolderAddress = $"host-{holder}:1" };
 
     private Task<IReadOnlyList<Lease>> ClaimAsync(int process, Lease row, long term) =>
         Store.TakeQuorumLeasesAsync(Id(process), [new(row.Partition, row.GroupId, term)], Ct);

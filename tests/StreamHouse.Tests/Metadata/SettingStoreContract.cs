@@ -125,15 +125,6 @@ public abstract class SettingStoreContract : MetadataStoreContract
     }
 
     [Fact]
-    public async Task A_session_tells_whether_it_sends_the_secret_of_the_fleet()
-    {
-        await Store.RegisterSessionAsync(Process(1, "new", "bucket"), Ttl, Ct);
-        await Store.RegisterSessionAsync(Process(2, "old", "bucket") with { SendsSecret = false }, Ttl, Ct);
-
-        (await Store.ListNodesAsync(Ct)).Select(n => n.Session.SendsSecret).ShouldBe([true, false]);
-    }
-
-    [Fact]
     public async Task A_process_with_other_settings_than_those_that_run_is_refused_by_name()
     {
         await Store.RegisterSessionAsync(Process(1, "a", "bucket-1"), Ttl, Ct);

@@ -90,15 +90,6 @@ public abstract class SharedObjectContract : MetadataStoreContract
         await Should.ThrowAsync<ObjectTombstonedException>(() => Store.CommitAsync(commit with { Key = "cluster/data/shared/other.seg" }, Ct));
     }
 
-    [Fact]
-    public async Task A_session_tells_whether_it_reads_references()
-    {
-        await RegisterAsync(Id(1));
-        await Store.RegisterSessionAsync(new Session(Id(2), "old", new Dictionary<string, string>()) { ReadsReferences = false }, null, Ct);
-
-        (await Store.ListNodesAsync(Ct)).Select(n => n.Session.ReadsReferences).ShouldBe([true, false]);
-    }
-
     private async Task CommitAndPruneAsync(Lease lease)
     {
         await CommitAsync(lease, 0, 10);

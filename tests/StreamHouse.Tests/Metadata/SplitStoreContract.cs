@@ -54,7 +54,6 @@ public abstract class SplitStoreContract : MetadataStoreContract
         await RefusedAsync(() => Store.AddPartitionsAsync(id, 3, Ct), "only another split");
         await RefusedAsync(() => Store.ChangeTopicConfigAsync(id, c => c.With("cleanup.policy", "compact"), Ct), "partition 0 has records");
         await RefusedAsync(() => Store.ChangeTopicConfigAsync(id, c => c.With(TopicConfig.PartitionerName, "murmur2"), Ct), "split by crc32");
-        await RefusedAsync(() => JoinAsync(Id(2), knowsSplits: false), "Topic 't' was split");
         await Store.ChangeTopicConfigAsync(id, _ => TopicConfig.Default, Ct);
 
         TopicDescription topic = (await Store.ListTopicsAsync(Ct)).Single();
@@ -62,12 +61,10 @@ public abstract class SplitStoreContract : MetadataStoreContract
     }
 
     [Fact]
-    public async Task Split_changes_nothing_while_a_server_is_older_or_after_the_topic_has_grown()
+    public async Task Split_changes_nothing_after_the_topic_has_grown()
     {
-        await JoinAsync(Me, knowsSplits: false);
         TopicId id = (await CreateTopicAsync("t", partitions: 2)).Id;
 
-        await RefusedAsync(() => Store.BeginSplitAsync(new(id, 2, KeyHash.Crc32, null, []), Ct), "has a version without splits");
         await RefusedAsync(() => Store.BeginSplitAsync(new(id, 1, KeyHash.Crc32, null, []), Ct), "It has 2 partitions by now");
 
         TopicDescription topic = (await Store.ListTopicsAsync(Ct)).Single();
@@ -77,12 +74,9 @@ public abstract class SplitStoreContract : MetadataStoreContract
     private static async Task RefusedAsync(Func<Task> call, string reason) =>
         (await Should.ThrowAsync<BrokerException>(call)).Message.ShouldContain(reason);
 
-    private Task<int> JoinAsync(Guid incarnation, bool knowsSplits) => Store.RegisterSessionAsync(
-        new Session(incarnation, $"{incarnation}", new Dictionary<string, string>()) { KnowsElasticity = knowsSplits }, TimeSpan.FromMinutes(1), Ct);
-
     private async Task<Lease> BeginAsync()
     {
-        await JoinAsync(Me, knowsSplits: true);
+        await RegisterAsync(Me, TimeSpan.FromMinutes(1));
         TopicId id = (await CreateTopicAsync("t", partitions: 1)).Id;
         Lease lease = await TakeAsync(new(id, 0), Me);
         await Store.CommitOffsetsAsync("committed", [new GroupOffset(lease.Partition, 0, -1, null, Clock.GetUtcNow())], Ct);

@@ -306,15 +306,6 @@ public abstract class TransactionStoreContract : MetadataStoreContract
         (await Store.FetchOffsetsAsync("g", Ct)).ShouldHaveSingleItem().Offset.ShouldBe(3);
     }
 
-    [Fact]
-    public async Task Session_tells_whether_it_knows_transactions()
-    {
-        await RegisterAsync(Id(1));
-        await Store.RegisterSessionAsync(new Session(Id(2), "old", new Dictionary<string, string>()) { KnowsTransactions = false }, null, Ct);
-
-        (await Store.ListNodesAsync(Ct)).Select(n => n.Session.KnowsTransactions).ShouldBe([true, false]);
-    }
-
     private static StoredTransaction Row(string id, long producer, TransactionState state = TransactionState.Empty) =>
         new(id, new ProducerIdentity(producer, 0), TimeSpan.FromMinutes(1), Time) { State = state, Number = 1 };
 

@@ -157,21 +157,6 @@ public sealed class AppendByReferenceTests : ReferenceRig
     }
 
     [Fact]
-    public async Task It_forwards_while_an_older_server_has_a_session()
-    {
-        Session old = new(Guid.NewGuid(), "old", new Dictionary<string, string>()) { Capacity = 0, ReadsReferences = false };
-        await Rig.Store.RegisterSessionAsync(old, null, Ct);
-        await Api.Broker.Cluster.ReadAsync(isFresh: true);
-        await AppendAsync(0);
-
-        await Rig.Store.CloseSessionAsync(old.Incarnation, Ct);
-        await Api.Broker.Cluster.ReadAsync(isFresh: true);
-        await AppendAsync(1);
-
-        (await SlicesAsync()).ShouldBe([(1, false), (2, true)]);
-    }
-
-    [Fact]
     public async Task A_commit_whose_reply_is_lost_stores_the_batch_once()
     {
         Agent.Metadata.LostReplies = (2, AfterTheAct: true);

@@ -131,7 +131,6 @@ public sealed class QuorumReadTests(QuorumServers servers) : IClassFixture<Quoru
         learned.FindLease(partition)!.Replicas!.Founders.ShouldBe(row.Replicas!.Founders);
         learned.ReplicasOf(partition)!.Replicas.Select(r => (r.Holder.Address, r.Role))
             .ShouldBe(view.ReplicasOf(partition)!.Replicas.Select(r => (r.Holder.Address, r.Role)));
-        learned.Nodes.ShouldAllBe(node => node.Session.KnowsQuorums);
     }
 
     private static FetchRequest At(long offset, params TopicPartition[] partitions) =>

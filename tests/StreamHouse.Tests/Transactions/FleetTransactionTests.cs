@@ -113,24 +113,6 @@ public sealed class FleetTransactionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Transactions_wait_until_no_older_server_has_a_session()
-    {
-        ClusterProcess agent = await _rig.AddAsync("a");
-        await _rig.FindCoordinatorAsync("x");
-        Session old = new(Guid.NewGuid(), "old", new Dictionary<string, string>()) { Capacity = 0, KnowsTransactions = false };
-        await _rig.Store.RegisterSessionAsync(old, null, Ct);
-        await agent.Broker.Cluster.ReadAsync(isFresh: true);
-
-        BrokerException refusal = await agent.Broker.Transactions.InitAsync("x", Minute, null, Ct).ShouldThrowAsync<BrokerException>();
-        await _rig.Store.CloseSessionAsync(old.Incarnation, Ct);
-        await agent.Broker.Cluster.ReadAsync(isFresh: true);
-
-        refusal.Code.IsRetriable().ShouldBeTrue();
-        refusal.Message.ShouldContain("'old' runs a version without transactions");
-        (await agent.Broker.Transactions.InitAsync("x", Minute, null, Ct)).Epoch.ShouldBe((short)0);
-    }
-
-    [Fact]
     public async Task Each_agent_group_has_its_own_ids_and_offsets()
     {
         ClusterProcess[] agents = [await _rig.AddAsync("a"), await _rig.AddAsync("b", group: "east")];

@@ -49,7 +49,7 @@ internal sealed class Balancer(
     }
 
     private static HeldLease? FindShard(ClusterView view, Guid me) =>
-        view.AllKnowElasticity && view.Topics.Values.Where(topic => topic.IsHidden).MinBy(topic => topic.Name, StringComparer.Ordinal) is { } shards
+        view.Topics.Values.Where(topic => topic.IsHidden).MinBy(topic => topic.Name, StringComparer.Ordinal) is { } shards
         && view.FindLease(new TopicPartition(shards.Id, 0)) is { } row && row.Holder == me
             ? new HeldLease(row.Partition, row.Epoch)
             : null;

@@ -17,14 +17,11 @@ internal sealed class LoadBoard(
 
     public string AgentGroup => cluster?.Scope.Name ?? "";
 
-    // The leader of a Raft cluster's metadata may be an older server, which lacks the calls and the tables.
-    private bool IsKnown => cluster is null || cluster.View.AllKnowElasticity;
-
     /// <summary>Measures an interval, and publishes the result.</summary>
     public async Task ReportAsync(CancellationToken ct)
     {
         MeasuredLoad load = await meter!.MeasureAsync(ct);
-        if (cluster?.View.Find(leadership.Incarnation) is not null && IsKnown)
+        if (cluster?.View.Find(leadership.Incarnation) is not null)
         {
             await store.ReportLoadAsync(leadership.Incarnation, load, ct);
         }
@@ -34,7 +31,7 @@ internal sealed class LoadBoard(
     {
         if (cluster is not null)
         {
-            return IsKnown ? await store.ListLoadsAsync(AgentGroup, ct) : [];
+            return await store.ListLoadsAsync(AgentGroup, ct);
         }
         return meter?.Last is { } last ? [new(leadership.Incarnation, ClusterNode.UnifiedId, last.Load, last.At, Age: TimeSpan.Zero)] : [];
     }
@@ -42,7 +39,7 @@ internal sealed class LoadBoard(
     public async Task<BalanceFacts> ReadAsync(CancellationToken ct)
     {
         TimeSpan within = options.StayFor > options.SplitAfter ? options.StayFor : options.SplitAfter;
-        IReadOnlyList<StoredStep> history = IsKnown ? await store.ListStepsAsync(AgentGroup, ShownSteps, within, ct) : [];
+        IReadOnlyList<StoredStep> history = await store.ListStepsAsync(AgentGroup, ShownSteps, within, ct);
         IReadOnlyList<ReportedLoad> reports = await ListLoadsAsync(ct);
         if (cluster is null)
         {

@@ -49,9 +49,7 @@ internal sealed class LoadPicture
 
     /// <summary>Says why no agent needs relief. Null if one does.</summary>
     public string? ExplainRest() =>
-        View.Nodes.FirstOrDefault(n => !n.Session.KnowsElasticity) is { } older
-            ? $"Server '{older.AgentId}' has a version without the balancer. Upgrade it."
-        : _silent is not null ? $"The balancer waits for a report of '{_silent.AgentId}'. Agents report once in Balance:ReportInterval."
+        _silent is not null ? $"The balancer waits for a report of '{_silent.AgentId}'. Agents report once in Balance:ReportInterval."
         : Sites.Count < 2 ? "Partitions cannot move, because there are fewer than two agents that can take them."
         : Overloaded.Count > 0 ? null
         : Sites.TrueForAll(s => s.Level <= Mean * OverloadFactor) ? "The load is even: no agent is 20 % above the mean."

@@ -27,14 +27,8 @@ internal sealed record LinkServices(
 
     public LinkBook Book { get; } = new(Ports.Metadata, Loops.Latch);
 
-    /// <summary>Whether all servers have version 0.6 or later. An older one refuses the newer fields and arguments of mirrors.</summary>
-    public Func<bool> IsUpgraded { get; init; } = static () => true;
-
     /// <summary>Whether all servers can check a mark in <see cref="StoredMirror.SourceStart"/>.</summary>
     public Func<bool> KnowsMarks { get; init; } = static () => true;
-
-    /// <summary>Whether all servers serve queues.</summary>
-    public Func<bool> KnowsQueues { get; init; } = static () => true;
 
     /// <summary>Whether all servers have version 0.7 or later, and so know <see cref="CopiedOffset.Dead"/>.</summary>
     public Func<bool> KnowsCopiedDead { get; init; } = static () => true;

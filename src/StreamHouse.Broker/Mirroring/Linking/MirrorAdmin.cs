@@ -90,7 +90,7 @@ internal sealed class MirrorAdmin(
                 throw Invalid($"'{topic}' has stopped, so only a forced promotion is possible. {status.Problem}");
             }
         }
-        bool warns = promotion == Promotion.Forced && services.IsUpgraded();
+        bool warns = promotion == Promotion.Forced;
         (string? warning, bool keepsUnread) = warns && services.Catalog.Find(topic) is { } found ? await overdue.JudgeAsync(found.Id, [], ct) : default;
         string? divergence = warns ? await FindDivergenceAsync(topic, ct) : null;
         return await ChangeAsync(topic, mirror => Promote(topic, Warn(mirror), promotion), ct);

@@ -171,10 +171,6 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
         OffsetSnapshot snapshot, SourceGroups groups, List<StoredMirror> targets, HashSet<string>? topics,
         List<(StoredMirror Mirror, MirrorStatus Status)> lacking)
     {
-        if (!services.IsUpgraded())
-        {
-            return snapshot with { Warnings = targets.ToDictionary(m => m.Topic, m => m.GroupWarnings) };
-        }
         ILookup<string, StoredMirror> mirrors = All.Where(m => m.AgentGroup == services.AgentGroup).ToLookup(m => m.Source);
         string[] passed = [.. lacking.Where(m => m.Mirror.Phase != MirrorPhase.Promoted).Select(m => m.Mirror.Source)];
         ILookup<bool, string> byLoss = targets.SelectMany(PassedTopics.Of).Distinct()

@@ -139,7 +139,7 @@ internal sealed class MirrorFactory(LinkServices services, TopicAdmin topics)
     {
         CopiesAcls = request.CopiesAcls, BytesPerSecond = request.BytesPerSecond, Since = services.Clock.GetUtcNow(),
         Generation = source.Generation + 1, AgentGroup = services.AgentGroup,
-        SourceStart = SourceStarts.FindLast(services, source.Settings),
+        SourceStart = SourceStarts.FindLast(source.Settings),
     };
 
     /// <summary>Checks the topic that <see cref="CreateAsync"/> would create.</summary>

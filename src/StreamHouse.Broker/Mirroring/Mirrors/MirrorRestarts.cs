@@ -116,7 +116,7 @@ internal sealed class MirrorRestarts(
             StoredMirror mirror = factory.Plan(topic.Id, request, source) with
             {
                 Since = DateTimeOffset.FromUnixTimeMilliseconds(promotedAtMs),
-                InheritsOffsets = services.IsUpgraded(),
+                InheritsOffsets = true,
             };
             string[] skipping =
                 await DescribeMovesAsync(topic.Id, [.. starts.Select((start, p) => new KeptOffsets(p, start, long.MaxValue))], Restart.InPlace, ct);
@@ -167,11 +167,9 @@ internal sealed class MirrorRestarts(
     private async Task<string[]> DescribeMovesAsync(TopicId topic, List<KeptOffsets> kept, Restart restart, CancellationToken ct)
     {
         Invariant.Check(kept.Index().All(k => k.Index == k.Item.Partition), "Each partition has one range of kept offsets.", services.Loops.Latch);
-        bool dropsAll = restart != Restart.InPlace && !services.IsUpgraded();
         ILookup<bool, CommittedOffset> byMove = (await Groups.FindOffsetsAsync(o => o.Partition.Topic == topic && o.Offset >= 0, ct))
-            .ToLookup(o => dropsAll || o.Offset > (kept.ElementAtOrDefault(o.Partition.Partition)?.Max ?? -1));
-        string back = dropsAll ? "A server has an older version. Unless the source has offsets for them, these groups have none"
-            : restart == Restart.Reset ? "The source has another history. Unless it has offsets for them, these groups begin at its log start"
+            .ToLookup(o => o.Offset > (kept.ElementAtOrDefault(o.Partition.Partition)?.Max ?? -1));
+        string back = restart == Restart.Reset ? "The source has another history. Unless it has offsets for them, these groups begin at its log start"
             : restart == Restart.FailbackToStart ? "These groups may have read another history. Unless the source has offsets for them, they go back"
             : "The source lacks records that these groups have read. Unless it has offsets for them, they go back to the offset of the promotion";
         string ahead = "The source has deleted records that these groups have not read. "
@@ -334,7 +332,7 @@ internal sealed class MirrorRestarts(
                 $"The branch '{name}' lacks the newest records, so '{topic.Name}' stays as it is. Delete the branch, and retry.");
         }
         await RefuseReadersAsync(topic, ct);
-        await factory.CreateAsync(topic.Name, request, source, services.Catalog.Find(topic.Id) ?? topic, ct, services.IsUpgraded() ? kept : null);
+        await factory.CreateAsync(topic.Name, request, source, services.Catalog.Find(topic.Id) ?? topic, ct, kept);
         return name;
     }
 }

@@ -18,7 +18,7 @@ internal static class PassedTopics
     /// <summary>Tells the link's other mirrors that the stray records of a forced promotion can no longer be counted.</summary>
     public static async Task NoteEndAsync(LinkServices services, StoredMirror ending, CancellationToken ct)
     {
-        if (ending is not { IsForced: true, IsRetired: false } || !services.IsUpgraded())
+        if (ending is not { IsForced: true, IsRetired: false })
         {
             return;
         }

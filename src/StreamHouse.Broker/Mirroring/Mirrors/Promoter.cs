@@ -279,7 +279,7 @@ internal sealed class Promoter(
         return await services.Book.ChangeAttemptAsync(
             mirror, row => Warn(row) with { Phase = MirrorPhase.Promoted, PromotedAt = now, Waiting = null }, ct, offsets);
 
-        StoredMirror Warn(StoredMirror row) => !services.IsUpgraded() ? row
-            : row with { GroupWarnings = groupWarnings, RecordWarnings = Warnings.Join([trimmed, overdue]), KeepsUnread = keepsUnread };
+        StoredMirror Warn(StoredMirror row) =>
+            row with { GroupWarnings = groupWarnings, RecordWarnings = Warnings.Join([trimmed, overdue]), KeepsUnread = keepsUnread };
     }
 }

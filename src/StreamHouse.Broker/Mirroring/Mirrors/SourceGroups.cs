@@ -77,7 +77,7 @@ internal sealed class SourceGroups
         Dictionary<TopicId, StoredMirror> byTopic = _targets.ToDictionary(m => m.Topic);
         Stored.AddRange(
             await new AgentGroupStore(_services.Metadata, _services.AgentGroup).FindOffsetsAsync(o => byTopic.ContainsKey(o.Partition.Topic), ct));
-        ILookup<string, TopicPartition> stored = Stored.Where(o => _services.IsUpgraded() && Chooses(byTopic[o.Partition.Topic], o.Group))
+        ILookup<string, TopicPartition> stored = Stored.Where(o => Chooses(byTopic[o.Partition.Topic], o.Group))
             .ToLookup(o => o.Group, o => o.Partition);
         HashSet<string> copied = [.. Stored.Where(o => o.Origin == OffsetOrigin.Copied).Select(o => o.Group)];
         (HashSet<string> listed, List<RemotePartition>? asked) = await ListAsync(remote, ct);
@@ -118,7 +118,7 @@ internal sealed class SourceGroups
             try
             {
                 return !_queues.Contains(group) ? (group, await remote.ReadCommitsAsync(group, asked, ct), "")
-                    : (group, _services.KnowsQueues() ? await remote.ReadQueueStartsAsync(group, ct) : null, "");
+                    : (group, await remote.ReadQueueStartsAsync(group, ct), "");
             }
             catch (LinkException e)
             {

@@ -76,7 +76,7 @@ internal sealed class SourceSeal(LinkServices services, IRemoteLog remote)
 
     // A promotion that has sealed the source without a claim also ends without one.
     private bool UsesClaims(StoredMirror mirror, MirrorSource source) => mirror.HasClaim
-        || (services.IsUpgraded() && source.Settings!.ContainsKey(SealClaims.Name) && !(mirror.OwnsSeal && source.IsSealed));
+        || (source.Settings!.ContainsKey(SealClaims.Name) && !(mirror.OwnsSeal && source.IsSealed));
 
     private Task ClaimAsync(StoredMirror mirror, SealStep step, CancellationToken ct) => remote.ChangeSettingAsync(
         mirror.Source, SealClaims.Name, SealClaims.Format(mirror.Topic.ToString(), SealClaims.TurnOf(mirror.Attempt, step)), ct);

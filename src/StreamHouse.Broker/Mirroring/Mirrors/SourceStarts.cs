@@ -28,7 +28,7 @@ internal static class SourceStarts
         LinkServices services, StoredMirror before, IReadOnlyDictionary<string, string>? settings, bool beginsEpoch, CancellationToken ct)
     {
         string? chain = settings?.GetValueOrDefault(LinkFacts.Starts);
-        if (FindLast(services, settings) is not { } last)
+        if (FindLast(settings) is not { } last)
         {
             return true;
         }
@@ -57,9 +57,9 @@ internal static class SourceStarts
         }
     }
 
-    /// <summary>Returns the start that a mirror remembers. Null while an older server could not read it.</summary>
-    public static string? FindLast(LinkServices services, IReadOnlyDictionary<string, string>? settings) =>
-        services.IsUpgraded() ? ServerStarts.FindLast(settings?.GetValueOrDefault(LinkFacts.Starts)) : null;
+    /// <summary>Returns the start that a mirror remembers.</summary>
+    public static string? FindLast(IReadOnlyDictionary<string, string>? settings) =>
+        ServerStarts.FindLast(settings?.GetValueOrDefault(LinkFacts.Starts));
 
     /// <summary>Returns the copiers that may go on. The lane checks the others again later.</summary>
     public static async Task<List<Copier>> KeepSoundAsync(LinkServices services, IRemoteLog remote, List<Copier> copiers, CancellationToken ct)

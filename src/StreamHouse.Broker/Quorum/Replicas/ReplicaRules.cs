@@ -11,7 +11,7 @@ namespace StreamHouse.Broker.Quorum.Replicas;
 /// <summary>Checks the factors and the lists of servers that clients ask for, and places new partitions. Thread-safe.</summary>
 /// <param name="clusterSize">See <see cref="BrokerPorts.ClusterSize"/>.</param>
 internal sealed class ReplicaRules(
-    ClusterFollower cluster, QuorumOptions options, Func<(int Nodes, int Copies, string? Older)>? clusterSize, TimeProvider clock, FailureLatch latch)
+    ClusterFollower cluster, QuorumOptions options, Func<(int Nodes, int Copies)>? clusterSize, TimeProvider clock, FailureLatch latch)
     : IReplicaPlacer
 {
     private static readonly TimeSpan HoldersWait = TimeSpan.FromSeconds(10);
@@ -20,7 +20,7 @@ internal sealed class ReplicaRules(
     private readonly ReplicaTally _tally = new();
 
     /// <inheritdoc/>
-    public bool IsDefault => clusterSize is not null && cluster.View is var view && FindOlder(view) is null && CountActive(view) > 0;
+    public bool IsDefault => clusterSize is not null && CountActive(cluster.View) > 0;
 
     // A trimmed tail must be as safe in its object as it was in the logs.
     private int FactorMax =>
@@ -104,10 +104,7 @@ internal sealed class ReplicaRules(
 
     private static BrokerException Invalid(string problem) => new(BrokerErrorCode.InvalidReplicaAssignment, problem);
 
-    // A stopped node counts too. Each upgrade stops its last older node, which must be able to return.
-    private string? FindOlder(ClusterView view) => view.Nodes.FirstOrDefault(n => !n.Session.KnowsQuorums)?.AgentId ?? clusterSize?.Invoke().Older;
-
-    private bool LacksHolders(ClusterView view, int? factor) => clusterSize is not null && FindOlder(view) is null
+    private bool LacksHolders(ClusterView view, int? factor) => clusterSize is not null
         && CountActive(view) < Math.Min(clusterSize().Nodes, Math.Min((factor ?? options.FactorDefault) | 1, FactorMax));
 
     // An even factor survives no more losses than the odd one below it.
@@ -122,11 +119,8 @@ internal sealed class ReplicaRules(
     private ClusterView RequireHolders()
     {
         ClusterView view = cluster.View;
-        string? problem = FindOlder(view) is { } older
-            ? $"Server '{older}' has a version without quorum topics. Upgrade it, or use the durability 'object'."
-            : CountActive(view) == 0 ? "Durability 'quorum' needs agents that hold replicas. Set Cluster:HoldsReplicas on some, or use 'object'."
-            : null;
-        return problem is null ? view : throw new BrokerException(BrokerErrorCode.InvalidConfig, problem);
+        return CountActive(view) > 0 ? view : throw new BrokerException(
+            BrokerErrorCode.InvalidConfig, "Durability 'quorum' needs agents that hold replicas. Set Cluster:HoldsReplicas on some, or use 'object'.");
     }
 
     private ReplicaSet Found(List<int> holders)

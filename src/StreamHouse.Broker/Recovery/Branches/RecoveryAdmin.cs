@@ -15,7 +15,7 @@ internal sealed class RecoveryAdmin(CheckpointServices services, CheckpointReque
     public Task<RecoveryStatus> DescribeAsync(CancellationToken ct) => StorageFaults.TranslateAsync(async () =>
     {
         RecoveryState state = await _metadata.ReadRecoveryAsync(withChanges: false, ct);
-        string? obstacle = services.FindObstacle(state);
+        string? obstacle = services.Obstacle;
         IReadOnlyList<KeptTopic> kept =
             obstacle is null && state.Mode != CheckpointMode.Dropped ? await _metadata.ListKeptTopicsAsync(agentGroup, name: null, ct) : [];
         return new RecoveryStatus(

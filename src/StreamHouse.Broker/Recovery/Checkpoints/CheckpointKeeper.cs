@@ -87,7 +87,7 @@ internal sealed partial class CheckpointKeeper(CheckpointServices services, Func
     {
         RecoveryState state = await ReadAsync(ct);
         (TimeSpan? wait, bool hasWritten) = (null, false);
-        if (services.FindObstacle(state) is { } obstacle)
+        if (services.Obstacle is { } obstacle)
         {
             state = await StopAsync(state, CheckpointMode.Off, obstacle, ct);
         }

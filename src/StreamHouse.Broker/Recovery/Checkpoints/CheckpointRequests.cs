@@ -17,7 +17,7 @@ internal sealed class CheckpointRequests(CheckpointServices services, Checkpoint
     public async Task<RecoveryState> ReadAsync(CancellationToken ct)
     {
         RecoveryState state = await services.Metadata.ReadRecoveryAsync(withChanges: false, ct);
-        return services.FindObstacle(state) is { } obstacle ? throw new BrokerException(BrokerErrorCode.NoCheckpoint, obstacle) : state;
+        return services.Obstacle is { } obstacle ? throw new BrokerException(BrokerErrorCode.NoCheckpoint, obstacle) : state;
     }
 
     /// <summary>Finds the newest checkpoint at or before a time. Without a time it waits for a new one.</summary>

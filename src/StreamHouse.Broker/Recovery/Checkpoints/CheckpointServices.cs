@@ -21,8 +21,5 @@ internal sealed record CheckpointServices(
     public DateTimeOffset? ReadForExpiry(RecoveryState state) => Clock.ReadForExpiry() is null ? null : Clock.Bound(state.Now).Earlier;
 
     /// <summary>Why this cluster must have no checkpoints. Null if it may.</summary>
-    public string? FindObstacle(RecoveryState state) =>
-        !Options.Enabled ? "Checkpoints are turned off (Recovery:Enabled)."
-        : state.OlderServer is { } older ? $"Server '{older}' has a version without checkpoints. Upgrade it."
-        : null;
+    public string? Obstacle => Options.Enabled ? null : "Checkpoints are turned off (Recovery:Enabled).";
 }

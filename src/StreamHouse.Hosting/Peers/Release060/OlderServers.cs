@@ -34,7 +34,9 @@ internal sealed class OlderServers : IAsyncDisposable
     /// <summary>Returns the running servers. Only these include API servers and the agents of a fleet.</summary>
     public Func<IClusterView?> ReadView { get; set; } = static () => null;
 
-    public bool Exist => ReadRoster()?.Nodes.Any(IsOlder) == true || ReadView()?.Nodes.Any(ClusterNode.IsOlder) == true;
+    /// <summary>False beside a release before 0.6.0, which would use the same protocols.</summary>
+    public bool Exist => (ReadRoster()?.Nodes ?? []) is var nodes && !nodes.Any(static node => node.IsTooOld())
+        && (nodes.Any(IsOlder) || ReadView()?.Nodes.Any(ClusterNode.IsOlder) == true);
 
     /// <summary>Calls the servers of both releases.</summary>
     public INodeLinks Links => _calls;

@@ -245,15 +245,12 @@ public sealed class BrokerDirectoryTests
     }
 
     [Fact]
-    public async Task No_cold_server_is_chosen_behind_the_address_of_an_api_server_or_while_an_old_server_runs()
+    public async Task No_cold_server_is_chosen_behind_the_address_of_an_api_server()
     {
-        ClusterNode old = Agent(2, "a");
-        old = old with { Session = old.Session with { KnowsElasticity = false } };
         BrokerList shared = await ListAsync([Agent(1, "a"), Agent(2, "a"), Api(3, "a", "lb:9092"), Cold(4, "a", "lb:9092")], 3, KafkaLeaders.Api);
 
         ColdOf(shared, "a").ShouldAllBe(id => id == -1);
         Leaders(shared).ShouldAllBe(l => l.Id == 3);
-        ColdOf(await ListAsync([Agent(1, "a"), old, Cold(3, "a")], asked: 1, KafkaLeaders.Agents), "a").ShouldAllBe(id => id == -1);
     }
 
     private static int[] ColdOf(BrokerList brokers, string zone) => [.. Enumerable.Range(0, Partitions)
@@ -296,7 +293,7 @@ public sealed class BrokerDirectoryTests
     {
         Session session = new(new Guid(id, 0, 0, new byte[8]), $"n{id}", new Dictionary<string, string> { ["kafka-internal"] = address ?? $"n{id}:9092" })
         {
-            Zone = zone, AgentGroup = group, Capacity = capacity, KnowsElasticity = true,
+            Zone = zone, AgentGroup = group, Capacity = capacity,
         };
         return new ClusterNode(session, id, IsDraining: false, HasExpired: false, SessionReport.None);
     }
