@@ -49,7 +49,7 @@ internal sealed class ShareGroupHeartbeatHandler(IBroker broker) : IKafkaHandler
 
     public Response Refuse(Request request, KafkaErrorCode error, string message) => new() { ErrorCode = error, ErrorMessage = message };
 
-    private void Check(Request request, Caller caller)
+    private static void Check(Request request, Caller caller)
     {
         ShareChecks.AdmitMember(caller, request.GroupId, request.MemberId);
         ShareChecks.RequireFew(request.SubscribedTopicNames?.Length ?? 0);

@@ -1,6 +1,5 @@
 using System.Net;
 using StreamHouse.Broker.Remote;
-using StreamHouse.Contracts;
 using StreamHouse.FrontEnds.Grpc;
 using StreamHouse.Hosting.Peers.Release060;
 using StreamHouse.Raft.Hosting.Links;

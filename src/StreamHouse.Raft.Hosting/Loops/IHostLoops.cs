@@ -18,7 +18,7 @@ internal interface IHostLoop
     /// <summary>Ends the present delay, or else the next one.</summary>
     void Wake();
 
-    /// <summary>Runs one step on the caller's thread, and ignores its delay. Returns false if another step runs, or if the loop has stopped.</summary>
+    /// <summary>Runs one step on the caller's thread, and ignores its delay. Returns false if another step runs, or after the stop.</summary>
     bool TryStepHere() => false;
 
     /// <summary>Waits for the present step. No further one follows.</summary>

@@ -2,7 +2,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 

@@ -1,5 +1,4 @@
 using StreamHouse.Broker.Metadata;
-using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Storage.Metadata;

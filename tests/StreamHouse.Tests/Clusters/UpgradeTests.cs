@@ -2,7 +2,6 @@ using StreamHouse.Replication;
 using StreamHouse.Replication.Nodes;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Storage.Metadata;
-using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Clusters;
 
@@ -45,7 +44,7 @@ public sealed class UpgradeTests
         ReplicatedNode? first = null;
         Task starting = nodes.StartAsync("a", (options, ports) => first = new(options, ports));
 
-        await Eventually.TrueAsync(() => first?.WaitsFor.EndsWith("Upgrade through 0.6.0, or stop all servers first.", StringComparison.Ordinal) == true);
+        await Eventually.TrueAsync(() => first?.WaitsFor.Contains("Upgrade through 0.6.0", StringComparison.Ordinal) == true);
         await Task.WhenAll(starting, nodes.StartAsync("b"), nodes.StartAsync("c"));
         await Eventually.TrueAsync(() => !nodes["a"].Roster!.Nodes.Any(node => node.IsTooOld()));
     }

@@ -20,7 +20,8 @@ public sealed class OldReleasesTests : IDisposable
     {
         AddSession(schema, expiresAt: Never);
 
-        Should.Throw<BrokerException>(() => OldReleases.MigrateWithoutThem(Session)).Message.ShouldStartWith("Server 'old' has a release before 0.6.0");
+        Should.Throw<BrokerException>(() => OldReleases.MigrateWithoutThem(Session))
+            .Message.ShouldStartWith("Server 'old' has a release before 0.6.0");
 
         Migrations.ReadVersion(Session).ShouldBe(schema);
     }
@@ -49,6 +50,7 @@ public sealed class OldReleasesTests : IDisposable
     {
         Migrations.ApplyUpTo(Session, schema);
         Session.Execute(
-            "INSERT INTO sessions (incarnation, agent_id, endpoints, expires_at) VALUES (@id, 'old', '{}', @at)", ("@id", Guid.NewGuid()), ("@at", expiresAt));
+            "INSERT INTO sessions (incarnation, agent_id, endpoints, expires_at) VALUES (@id, 'old', '{}', @at)",
+            ("@id", Guid.NewGuid()), ("@at", expiresAt));
     }
 }

@@ -1,6 +1,5 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Producers;
-using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
 
 namespace StreamHouse.Tests.Metadata;

@@ -1,6 +1,5 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;

@@ -1,6 +1,5 @@
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Tests.Engine;

@@ -1,7 +1,6 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Transactions;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;

@@ -161,7 +161,7 @@ internal sealed class Promoter(
 
     private async Task<string?> TakeOverAsync(StoredMirror mirror, MirrorSource source, CancellationToken ct)
     {
-        if (!source.CanSeal || _seal.Has(mirror, source, SealStep.TakeOver))
+        if (!source.CanSeal || SourceSeal.Has(mirror, source, SealStep.TakeOver))
         {
             return null;
         }
@@ -181,7 +181,7 @@ internal sealed class Promoter(
         {
             return (null, "The source is an active-active topic, so it cannot be sealed. Force this promotion.");
         }
-        if (!_seal.Has(mirror, source, SealStep.Hold))
+        if (!SourceSeal.Has(mirror, source, SealStep.Hold))
         {
             if (!source.IsSealed && (mirror.SyncProblem ?? FindSlow(mirror)) is { } problem)
             {

@@ -14,7 +14,7 @@ namespace StreamHouse.Broker.Mirroring.Mirrors;
 internal sealed class SourceSeal(LinkServices services, IRemoteLog remote)
 {
     /// <summary>Whether the source is sealed, and has taken this step of the mirror's present attempt.</summary>
-    public bool Has(StoredMirror mirror, MirrorSource source, SealStep step) => source.IsSealed && (!UsesClaims(mirror, source)
+    public static bool Has(StoredMirror mirror, MirrorSource source, SealStep step) => source.IsSealed && (!UsesClaims(mirror, source)
         || (mirror.HasClaim && TurnAt(source, mirror) is var turn
             && turn >= SealClaims.TurnOf(mirror.Attempt, step) && turn < SealClaims.TurnOf(mirror.Attempt, SealStep.Release)));
 
@@ -75,7 +75,7 @@ internal sealed class SourceSeal(LinkServices services, IRemoteLog remote)
         SealClaims.Find(source.Settings!.GetValueOrDefault(SealClaims.Name, ""), source.IsSealed, mirror.Topic.ToString());
 
     // A promotion that has sealed the source without a claim also ends without one.
-    private bool UsesClaims(StoredMirror mirror, MirrorSource source) => mirror.HasClaim
+    private static bool UsesClaims(StoredMirror mirror, MirrorSource source) => mirror.HasClaim
         || (source.Settings!.ContainsKey(SealClaims.Name) && !(mirror.OwnsSeal && source.IsSealed));
 
     private Task ClaimAsync(StoredMirror mirror, SealStep step, CancellationToken ct) => remote.ChangeSettingAsync(

@@ -120,7 +120,8 @@ internal sealed class ReplicaRules(
     {
         ClusterView view = cluster.View;
         return CountActive(view) > 0 ? view : throw new BrokerException(
-            BrokerErrorCode.InvalidConfig, "Durability 'quorum' needs agents that hold replicas. Set Cluster:HoldsReplicas on some, or use 'object'.");
+            BrokerErrorCode.InvalidConfig,
+            "Durability 'quorum' needs agents that hold replicas. Set Cluster:HoldsReplicas on some, or use 'object'.");
     }
 
     private ReplicaSet Found(List<int> holders)
