@@ -48,10 +48,16 @@ public static class SyncingThread
     {
         ArgumentNullException.ThrowIfNull(step);
         _collected = _spare ??= new();
-        T result = step();
-        RunCollected();
-        _collected = null;
-        return result;
+        try
+        {
+            T result = step();
+            RunCollected();
+            return result;
+        }
+        finally
+        {
+            _collected = null;
+        }
     }
 
     /// <summary>Continues on the thread that completes the task if that one collects continuations, and otherwise on the pool.</summary>

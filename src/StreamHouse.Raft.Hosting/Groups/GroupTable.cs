@@ -123,7 +123,7 @@ internal sealed class GroupTable(Dictionary<long, StoredGroup> stored) : IGroupI
     {
         if (_replicas.TryGetValue(group, out Replica? replica))
         {
-            replica.Worker.OnMessage(replica, message, bytes);
+            replica.Worker.QueueMessage(replica, message, bytes);
         }
     }
 
@@ -131,7 +131,7 @@ internal sealed class GroupTable(Dictionary<long, StoredGroup> stored) : IGroupI
     {
         if (_replicas.TryGetValue(group, out Replica? replica))
         {
-            replica.Worker.OnNudge(replica, from);
+            replica.Worker.QueueNudge(replica, from);
         }
     }
 

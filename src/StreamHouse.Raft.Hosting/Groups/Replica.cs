@@ -268,7 +268,7 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
     }
 
     private bool HasStateOf(Message snapshot) => machine is not IStoredStateMachine stored
-        || stored.TryReach(snapshot.Snapshot!.Data, NodeId.Of(snapshot.From), () => worker.OnMessage(this, snapshot, bytes: 1));
+        || stored.TryReach(snapshot.Snapshot!.Data, NodeId.Of(snapshot.From), () => worker.Post(this, snapshot));
 
     private void OnLeadershipChanged()
     {

@@ -100,11 +100,15 @@ internal sealed class Worker
         }
     }
 
+    public void Post(Replica replica, in Message message) => TryPost(new(WorkKind.Message, replica, null, message));
+
     /// <summary>Queues a message until <see cref="TakeUp"/>.</summary>
-    public void OnMessage(Replica replica, in Message message, int bytes) => TryQueue(new(WorkKind.Message, replica, null, message), bytes);
+    public void QueueMessage(Replica replica, in Message message, int bytes) =>
+        TryQueue(new(WorkKind.Message, replica, null, message), bytes);
 
     /// <summary>Queues a nudge until <see cref="TakeUp"/>.</summary>
-    public void OnNudge(Replica replica, NodeId from) => TryQueue(new(WorkKind.Nudge, replica, null, new() { From = from.Replica }), bytes: 1);
+    public void QueueNudge(Replica replica, NodeId from) =>
+        TryQueue(new(WorkKind.Nudge, replica, null, new() { From = from.Replica }), bytes: 1);
 
     public void OnDurable(WriteBatch batch)
     {

@@ -169,9 +169,9 @@ internal sealed class NodeStart(NodeParts node, Action<MetadataReplica> opened)
     private string DescribeVoters()
     {
         RosterEntry[] members = [.. (_book.Roster?.Nodes ?? []).Where(n => n.State != NodeState.Left)];
-        if (Array.Find(members, n => n.Id != _book.Id && n.IsTooOld()) is { } old)
+        if (members.Where(n => n.IsTooOld()).MinBy(n => n.Id == _book.Id) is { } old)
         {
-            return OldReleases.Explain(old.Name);
+            return $"{OldReleases.Explain(old.Name)} If that node is gone, remove it before the upgrade.";
         }
         string[] silent = [.. members.Where(n => n.IsSeated && !node.Finder.HasHeard(n.Id)).Select(n => $"'{n.Name}' at {_book.AddressOf(n)}")];
         if (silent.Length == 0 && node.Finder.LostFor == TimeSpan.Zero)

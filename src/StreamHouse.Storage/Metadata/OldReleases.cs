@@ -7,7 +7,7 @@ internal static class OldReleases
 {
     /// <summary>Says what to do about a server of a release before 0.6.0.</summary>
     public static string Explain(string server) =>
-        $"Server '{server}' has a release before 0.6.0, and this one cannot run beside it. Upgrade through 0.6.0, or stop all servers first.";
+        $"Server '{server}' last ran a release before 0.6.0, which cannot run beside this one. Upgrade through 0.6.0, or stop all servers first.";
 
     /// <summary>Migrates a database, unless such a server has a live session in it. Release 0.6.0 could not open it afterwards.</summary>
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.InvalidConfig"/> names that server.</exception>

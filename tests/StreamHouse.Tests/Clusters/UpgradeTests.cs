@@ -30,12 +30,14 @@ public sealed class UpgradeTests
         (await nodes.ReadAsync("a", session => session.Scalar("SELECT max(version) FROM schema_version"))).ShouldBe(Migrations.Current + 1);
     }
 
-    [Fact]
-    public async Task A_node_names_the_release_before_060_that_it_waits_for_and_starts_once_all_are_upgraded()
+    [Theory]
+    [InlineData("abc")]
+    [InlineData("a")]
+    public async Task A_node_names_the_release_before_060_that_it_waits_for_and_starts_once_all_are_upgraded(string old)
     {
         await using BareNodes nodes = new();
-        await Task.WhenAll(nodes.Site.Seeds.Select(name => nodes.StartAsync(name, CreateOld)));
-        await Eventually.TrueAsync(() => nodes["a"].Roster!.Nodes.Count(node => node.IsTooOld()) == 3);
+        await Task.WhenAll(nodes.Site.Seeds.Select(name => nodes.StartAsync(name, old.Contains(name, StringComparison.Ordinal) ? CreateOld : null)));
+        await Eventually.TrueAsync(() => nodes["a"].Roster!.Nodes is { Count: 3 } all && all.Count(node => node.IsTooOld()) == old.Length);
         foreach (string name in nodes.Site.Seeds)
         {
             await nodes.StopAsync(name);

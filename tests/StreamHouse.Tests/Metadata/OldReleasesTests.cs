@@ -21,7 +21,7 @@ public sealed class OldReleasesTests : IDisposable
         AddSession(schema, expiresAt: Never);
 
         Should.Throw<BrokerException>(() => OldReleases.MigrateWithoutThem(Session))
-            .Message.ShouldStartWith("Server 'old' has a release before 0.6.0");
+            .Message.ShouldStartWith("Server 'old' last ran a release before 0.6.0");
 
         Migrations.ReadVersion(Session).ShouldBe(schema);
     }
