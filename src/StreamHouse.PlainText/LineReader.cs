@@ -13,11 +13,13 @@ internal sealed class LineReader(Stream input, int lineBytesMax = LineReader.Def
 
     private const int ReadBytes = 64 << 10;
 
-    private readonly byte[] _read = new byte[ReadBytes];
-    private (Encoding Encoding, Decoder Decoder, char[] Chars)? _wide;
+    // The reader's buffer is larger than a pipe's. After filling it, the reader would wait for more.
+    private readonly StreamReader? _text = isRaw ? null : TextInput.Open(input, 2 * ReadBytes);
+    private readonly char[] _chars = new char[ReadBytes / 2];
+    private readonly Encoder _encoder = Encoding.UTF8.GetEncoder();
     private byte[] _buffer = [];
     private int _start, _searched, _end;
-    private bool _isEncodingKnown, _isAtEnd, _isAfterCr;
+    private bool _isAtEnd, _isAfterCr;
 
     /// <summary>The line without its end.</summary>
     public ReadOnlyMemory<byte> Current { get; private set; }
@@ -57,7 +59,7 @@ internal sealed class LineReader(Stream input, int lineBytesMax = LineReader.Def
         LineNumber++;
         Current = isRaw ? (found >= 0 && line.Span.EndsWith((byte)'\r') ? line[..^1] : line)
             : TextInput.IsText(line.Span) ? TextInput.WithoutMark(line)
-            : throw new InvalidDataException(TextInput.ExplainEncoding(line, LineNumber));
+            : throw TextInput.NoText(LineNumber);
         return true;
     }
 
@@ -65,17 +67,9 @@ internal sealed class LineReader(Stream input, int lineBytesMax = LineReader.Def
     {
         while (!_isAtEnd)
         {
-            int count = 0;
-            do
-            {
-                // Reading from a terminal cannot be cancelled, so stop waiting for it instead.
-                ct.ThrowIfCancellationRequested();
-                int read = await input.ReadAsync(_read.AsMemory(count), CancellationToken.None).AsTask().WaitAsync(ct).ConfigureAwait(false);
-                (count, _isAtEnd) = (count + read, read == 0);
-            }
-            while (!_isEncodingKnown && !_isAtEnd && count < TextInput.MarkBytes
-                && (_read[count - 1] != '\n' || _read.AsSpan(0, count).Contains((byte)0)));
-            Append(_read.AsSpan(0, count));
+            // Reading from a terminal cannot be cancelled, so stop waiting for it instead.
+            ct.ThrowIfCancellationRequested();
+            await FillAsync().WaitAsync(ct).ConfigureAwait(false);
             if (TryTake())
             {
                 return true;
@@ -84,32 +78,16 @@ internal sealed class LineReader(Stream input, int lineBytesMax = LineReader.Def
         return false;
     }
 
-    private void Append(ReadOnlySpan<byte> bytes)
+    private async Task FillAsync()
     {
-        if (!_isEncodingKnown && !isRaw && TextInput.WideEncodingOf(bytes) is { } found)
-        {
-            _wide = (found, found.GetDecoder(), new char[ReadBytes]);
-        }
-        _isEncodingKnown = true;
-        Span<byte> free = MakeRoom();
-        if (_wide is not var (encoding, decoder, chars))
-        {
-            bytes.CopyTo(free);
-            _end += bytes.Length;
-            return;
-        }
-        try
-        {
-            _end += Encoding.UTF8.GetBytes(chars.AsSpan(0, decoder.GetChars(bytes, chars, flush: _isAtEnd)), free);
-        }
-        catch (DecoderFallbackException e)
-        {
-            throw new InvalidDataException($"Line {LineNumber + 1} or a later one cannot be read. {TextInput.Broken(encoding)}", e);
-        }
+        Memory<byte> free = MakeRoom();
+        int read = await (_text?.ReadAsync(_chars.AsMemory()) ?? input.ReadAsync(free[..ReadBytes])).ConfigureAwait(false);
+        _isAtEnd = read == 0;
+        _end += _text is null ? read : _encoder.GetBytes(_chars.AsSpan(0, read), free.Span, flush: _isAtEnd);
     }
 
-    // UTF-8 takes up to half as much again as UTF-16.
-    private Span<byte> MakeRoom()
+    // A character takes up to three bytes.
+    private Memory<byte> MakeRoom()
     {
         if (_buffer.Length - _end < 2 * ReadBytes)
         {
@@ -118,6 +96,6 @@ internal sealed class LineReader(Stream input, int lineBytesMax = LineReader.Def
             _buffer.AsSpan(_start, kept).CopyTo(target);
             (_buffer, _searched, _end, _start) = (target, _searched - _start, kept, 0);
         }
-        return _buffer.AsSpan(_end);
+        return _buffer.AsMemory(_end);
     }
 }

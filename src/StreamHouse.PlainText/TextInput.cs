@@ -5,16 +5,17 @@ using System.Text.Unicode;
 namespace StreamHouse.PlainText;
 
 /// <summary>
-/// Reads the text that users hand over. It is UTF-8 or UTF-16, with or without a byte order mark. Each error is an <see cref="InvalidDataException"/>
-/// that names the cause and quotes nothing, because the text may be a secret. <see cref="LineReader"/> does the same for streams.
+/// Reads the text that users hand over. It is UTF-8, unless a byte order mark says otherwise. Each error is an
+/// <see cref="InvalidDataException"/> that quotes nothing, because the text may be a secret. <see cref="LineReader"/> does the same for streams.
 /// </summary>
 internal static class TextInput
 {
     /// <summary>The limit of settings, certificates and secrets.</summary>
     public const int FileBytesMax = 4 << 20;
 
-    /// <summary>The number of bytes that tell the encoding.</summary>
-    public const int MarkBytes = 4;
+    // An exception would not tell the line. So a wrong byte becomes NUL, which no text has.
+    private static readonly Encoding StrictUtf8 =
+        Encoding.GetEncoding("utf-8", EncoderFallback.ExceptionFallback, new DecoderReplacementFallback("\0"));
 
     /// <summary>Reads a file or a pipe.</summary>
     /// <param name="path">The path. It may begin with <c>~</c>.</param>
@@ -40,23 +41,24 @@ internal static class TextInput
         return bytes.WrittenMemory;
     }
 
-    public static string Decode(ReadOnlyMemory<byte> bytes, bool isLenient = false) => Encoding.UTF8.GetString(ToUtf8(bytes, isLenient).Span);
+    /// <summary>Decodes a stream, and leaves it open. Check the result with <see cref="IsText"/>.</summary>
+    public static StreamReader Open(Stream input, int bufferBytes = -1) => new(input, StrictUtf8, bufferSize: bufferBytes, leaveOpen: true);
+
+    public static string Decode(ReadOnlyMemory<byte> bytes, bool isLenient = false)
+    {
+        using MemoryStream input = new(bytes.ToArray());
+        using StreamReader reader = isLenient ? new(input) : Open(input);
+        string text = reader.ReadToEnd();
+        int wrong = isLenient ? -1 : text.IndexOf('\0', StringComparison.Ordinal);
+        return wrong < 0 ? text : throw NoText(line: Clean(text[..wrong]).Count('\n') + 1);
+    }
 
     /// <summary>Returns the text as UTF-8 without a byte order mark. It copies only text of another encoding.</summary>
+    /// <param name="isLenient">Keeps bytes that are not UTF-8, so that the caller's parser can name their place.</param>
     public static ReadOnlyMemory<byte> ToUtf8(ReadOnlyMemory<byte> bytes, bool isLenient = false)
     {
-        if (WideEncodingOf(bytes.Span) is { } wide)
-        {
-            try
-            {
-                bytes = Encoding.UTF8.GetBytes(wide.GetString(bytes.Span));
-            }
-            catch (DecoderFallbackException e)
-            {
-                throw new InvalidDataException(Broken(wide), e);
-            }
-        }
-        return isLenient || IsText(bytes.Span) ? WithoutMark(bytes) : throw new InvalidDataException(ExplainEncoding(bytes));
+        bool staysAsItIs = isLenient ? bytes.Span is not [0xFE or 0xFF, ..] : IsText(bytes.Span);
+        return staysAsItIs ? WithoutMark(bytes) : Encoding.UTF8.GetBytes(Decode(bytes));
     }
 
     /// <summary>Returns the lines that are not blank, with their numbers. A line ends with LF, CR LF or CR.</summary>
@@ -77,7 +79,7 @@ internal static class TextInput
     /// <summary>Cleans a document that another program has decoded: it drops the byte order mark, and reads a lone CR as a line end.</summary>
     public static string Clean(string text) => text.TrimStart('\uFEFF').Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
 
-    /// <summary>A NUL is valid UTF-8, but it reveals UTF-16 that has no mark or was appended to other text.</summary>
+    /// <summary>A NUL is valid UTF-8, but no text has it.</summary>
     public static bool IsText(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes) && !bytes.Contains((byte)0);
 
     public static bool IsBlank(ReadOnlySpan<byte> line) => !line.ContainsAnyExcept((byte)' ', (byte)'\t');
@@ -85,24 +87,6 @@ internal static class TextInput
     /// <summary>Drops a byte order mark. Files that were joined have one at the start of any line.</summary>
     public static ReadOnlyMemory<byte> WithoutMark(ReadOnlyMemory<byte> utf8) => utf8.Span is [0xEF, 0xBB, 0xBF, ..] ? utf8[3..] : utf8;
 
-    /// <summary>Recognizes UTF-16 and UTF-32 by the first bytes. Null stands for UTF-8.</summary>
-    public static Encoding? WideEncodingOf(ReadOnlySpan<byte> start) => start switch
-    {
-        [0xFF, 0xFE, 0, 0, ..] => new UTF32Encoding(bigEndian: false, byteOrderMark: false, throwOnInvalidCharacters: true),
-        [0, 0, 0xFE, 0xFF, ..] => new UTF32Encoding(bigEndian: true, byteOrderMark: false, throwOnInvalidCharacters: true),
-        [0xFF, 0xFE, ..] or [>= 9, 0, >= 9, 0, ..] or [_, >= 3 and <= 6, _, >= 3 and <= 6, ..] =>
-            new UnicodeEncoding(bigEndian: false, byteOrderMark: false, throwOnInvalidBytes: true),
-        [0xFE, 0xFF, ..] or [0, >= 9, 0, >= 9, ..] => new UnicodeEncoding(bigEndian: true, byteOrderMark: false, throwOnInvalidBytes: true),
-        _ => null,
-    };
-
-    public static string Broken(Encoding wide) =>
-        $"The text begins as {wide.WebName.ToUpperInvariant()}, but is cut off or goes on in another encoding. Save it as UTF-8.";
-
-    /// <summary>Says where bytes are not UTF-8, and what they may be.</summary>
-    public static string ExplainEncoding(ReadOnlyMemory<byte> bytes, long firstLine = 1) =>
-        $"Line {firstLine - 1 + Lines(bytes).FirstOrDefault(line => !IsText(line.Text.Span)).Number} is not valid UTF-8 text. "
-        + (bytes.Span is [0x1F, 0x8B, ..] or [0x50, 0x4B, 3, 4, ..] or [0x28, 0xB5, 0x2F, 0xFD, ..] ? "It is compressed. Unpack it first."
-            : bytes.Span.Contains((byte)0) ? "It is binary, or UTF-16 without a byte order mark."
-            : "It may have an encoding such as Windows-1252. Save it as UTF-8.");
+    public static InvalidDataException NoText(long line) =>
+        new($"Line {line} is not valid UTF-8 text. It may have an encoding such as Windows-1252, or be binary. Save it as UTF-8.");
 }

@@ -1,3 +1,5 @@
+using StreamHouse.PlainText;
+
 namespace StreamHouse.Cli.Shell;
 
 /// <summary>Finds the name that a mistyped word probably means.</summary>
@@ -18,7 +20,7 @@ internal static class Typos
         List<(string Name, int Changes)> similar = [];
         foreach (string name in names.Distinct(StringComparer.Ordinal))
         {
-            int changes = IsBeginning(word, name) ? 1 : Distance(word, name);
+            int changes = IsBeginning(word, name) ? 1 : EditDistance.Between(word, name);
             if (changes <= allowed)
             {
                 similar.Add((name, changes));
@@ -30,29 +32,4 @@ internal static class Typos
 
     private static bool IsBeginning(string word, string name) =>
         word.TrimStart('-').Length >= 3 && name.StartsWith(word, StringComparison.OrdinalIgnoreCase);
-
-    /// <summary>Counts the letters to insert, delete, replace or swap with their neighbour (optimal string alignment), ignoring case.</summary>
-    internal static int Distance(string from, string to)
-    {
-        int[] beforeLast = new int[to.Length + 1];
-        int[] last = [.. Enumerable.Range(0, to.Length + 1)];
-        for (int i = 1; i <= from.Length; i++)
-        {
-            int[] row = new int[to.Length + 1];
-            row[0] = i;
-            for (int j = 1; j <= to.Length; j++)
-            {
-                int replaced = last[j - 1] + (IsSame(from[i - 1], to[j - 1]) ? 0 : 1);
-                row[j] = Math.Min(replaced, Math.Min(last[j], row[j - 1]) + 1);
-                if (i > 1 && j > 1 && IsSame(from[i - 1], to[j - 2]) && IsSame(from[i - 2], to[j - 1]))
-                {
-                    row[j] = Math.Min(row[j], beforeLast[j - 2] + 1);
-                }
-            }
-            (beforeLast, last) = (last, row);
-        }
-        return last[to.Length];
-    }
-
-    private static bool IsSame(char a, char b) => char.ToLowerInvariant(a) == char.ToLowerInvariant(b);
 }

@@ -1,3 +1,5 @@
+using StreamHouse.PlainText;
+
 namespace StreamHouse.Contracts.Topics;
 
 /// <summary>Finds the word that a misspelled one was probably meant to be.</summary>
@@ -10,7 +12,7 @@ public static class Spelling
         int fewest = (text.Length / 3) + 1;
         foreach (string word in words)
         {
-            if (Math.Abs(word.Length - text.Length) < fewest && Distance(text, word) is var distance && distance < fewest)
+            if (Math.Abs(word.Length - text.Length) < fewest && EditDistance.Between(text, word) is var distance && distance < fewest)
             {
                 (nearest, fewest) = (word, distance);
             }
@@ -31,23 +33,5 @@ public static class Spelling
         string recased = string.Join(',', words);
         bool differsInCase = !TopicSetting.Items(recased).SequenceEqual(TopicSetting.Items(value));
         return differsInCase && normalize(recased) is not null ? $" Capital letters matter: write '{recased}'." : "";
-    }
-
-    // The number of characters to insert, delete or replace (Levenshtein distance).
-    private static int Distance(string a, string b)
-    {
-        int[] row = [.. Enumerable.Range(0, b.Length + 1)];
-        for (int i = 1; i <= a.Length; i++)
-        {
-            int diagonal = row[0];
-            row[0] = i;
-            for (int j = 1; j <= b.Length; j++)
-            {
-                int replaced = diagonal + (a[i - 1] == b[j - 1] ? 0 : 1);
-                diagonal = row[j];
-                row[j] = Math.Min(replaced, Math.Min(row[j], row[j - 1]) + 1);
-            }
-        }
-        return row[^1];
     }
 }

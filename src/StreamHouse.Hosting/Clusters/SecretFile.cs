@@ -41,7 +41,7 @@ internal sealed record SecretFile(string Current, string? Next)
         try
         {
             string text = TextInput.ReadFile(path, isLenient: true).Trim();
-            if (text.Contains('\uFFFD', StringComparison.Ordinal))
+            if (text.ContainsAny('\uFFFD', '\0'))
             {
                 // Decoding has replaced some bytes, so different files would give the same secret.
                 throw new StartupException(ExitCode.InvalidConfiguration, $"The secret in '{path}' is not text. {Advice}");

@@ -85,7 +85,7 @@ public sealed class ImportTests(EverydayServer server) : EverydayTest(server)
     [Theory]
     [InlineData("""{"value":""", "not valid JSON")]
     [InlineData("""{"vaule":"a"}""", "unknown")]
-    [InlineData("{\0}\0", "UTF-16 without")]
+    [InlineData("{\0}\0", "Save it as UTF-8")]
     [InlineData("""{"\uD800":"a"}""", "line 4")]
     [InlineData("""{"value":"a","timestamp":1798302700}""", "looks like seconds")]
     [InlineData("""{"value":"a","timestamp":"03.04.2026"}""", "ambiguous")]

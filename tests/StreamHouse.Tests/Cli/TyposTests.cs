@@ -1,4 +1,5 @@
 using StreamHouse.Cli.Shell;
+using StreamHouse.PlainText;
 
 namespace StreamHouse.Tests.Cli;
 
@@ -28,5 +29,5 @@ public sealed class TyposTests
     [InlineData("abc", "abc", 0)]
     [InlineData("abc", "acb", 1)]
     [InlineData("kitten", "sitting", 3)]
-    public void Changes_are_counted(string from, string to, int expected) => Typos.Distance(from, to).ShouldBe(expected);
+    public void Changes_are_counted(string from, string to, int expected) => EditDistance.Between(from, to).ShouldBe(expected);
 }

@@ -19,16 +19,17 @@ public sealed class TextInputTests : IDisposable
 {
     private readonly string _file = Path.GetTempFileName();
 
-    public static MatrixTheoryData<string, string, string> Forms => new(["utf-8", "utf-16", "utf-16BE"], ["", "\uFEFF"], ["\n", "\r\n", "\r"]);
+    public static MatrixTheoryData<string, string> Forms => new(["plain", "utf-8", "utf-16", "utf-16BE"], ["\n", "\r\n", "\r"]);
 
     public void Dispose() => File.Delete(_file);
 
     [Theory]
     [MemberData(nameof(Forms))]
-    public async Task Lines_settings_and_secrets_are_the_same_in_every_form(string encoding, string mark, string end)
+    public async Task Lines_settings_and_secrets_are_the_same_in_every_form(string form, string end)
     {
+        (string encoding, string mark) = form == "plain" ? ("utf-8", "") : (form, "\uFEFF");
         string[] lines = ["a", "Zürich 🎉", "", new string('日', 70_000), "last"];
-        foreach (int readBytes in (int[])[1, 3, 1 << 20])
+        foreach (int readBytes in (int[])[2, 3, 1 << 20])
         {
             LineReader reader = new(new Dribble(Save(lines), readBytes));
             foreach (string? line in lines.Append(null))
@@ -51,7 +52,8 @@ public sealed class TextInputTests : IDisposable
             .ShouldContain("Line 2 is not valid UTF-8 text. It may have an encoding such as Windows-1252");
         Should.Throw<ArgumentException>(new LoginOptions { User = "a", PasswordPath = _file }.Validate).Message.ShouldContain("Windows-1252");
         Bind(Encoding.Latin1.GetBytes("{\"DataDir\":\"a\" /* für Zürich */}")).Get<ServerOptions>().DataDir.ShouldBe("a");
-        Should.Throw<InvalidSettingsException>(() => Bind([0xFF, 0xFE, (byte)'{'])).Message.ShouldContain("cut off");
+        Should.Throw<InvalidSettingsException>(() => Bind(Encoding.Unicode.GetBytes("{}"))).Message.ShouldContain("Save it as UTF-8");
+        Should.Throw<InvalidDataException>(() => TextInput.Decode((byte[])[0xEF, 0xBB, 0xBF, 13, 10, 0xFC])).Message.ShouldStartWith("Line 2 ");
         Should.Throw<InvalidSettingsException>(() => Bind(new byte[TextInput.FileBytesMax + 1])).Message.ShouldContain("larger than 4 MiB");
         Should.Throw<InvalidDataException>(() => new TlsFiles("", "", _file).Read()).Message.ShouldContain("larger than 4 MiB");
     }
