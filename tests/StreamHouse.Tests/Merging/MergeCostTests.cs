@@ -136,7 +136,9 @@ public sealed class MergeCostTests
             Enumerable.Range(0, topic.Partitions).Select(p => rig.Append(topic, EngineRig.Batch([valueOf(p)]), p)));
         await Eventually.TrueAsync(() => Task.FromResult(
             Enumerable.Range(0, topic.Partitions).All(p => rig.Status(topic, p) is var status && status.LogEndOffset > status.HighWatermark)));
-        await rig.Broker.FlushAllAsync(Ct);
+
+        // One flush takes all partitions. A further one could come after the upload, and would send the next round's first record alone.
+        await rig.Broker.FlushAsync(new(topic.Id, 0), Ct);
         (await appends).ShouldAllBe(result => result.Error == BrokerErrorCode.None);
     }
 }

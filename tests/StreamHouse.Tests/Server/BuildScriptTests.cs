@@ -20,7 +20,7 @@ public sealed class BuildScriptTests : IDisposable
 
     public BuildScriptTests()
     {
-        foreach (string folder in (string[])["eng", "src", "proto", "docs", "tools"])
+        foreach (string folder in (string[])["eng/kafka-codec", "src", "proto", "docs", "tools"])
         {
             Directory.CreateDirectory(PathOf(folder));
         }
@@ -45,6 +45,7 @@ public sealed class BuildScriptTests : IDisposable
         { "a deleted source", f => File.Delete(Path.Combine(f, "src/b.cs")) },
         { "a renamed source", f => File.Move(Path.Combine(f, "src/b.cs"), Path.Combine(f, "src/c.cs")) },
         { "a protocol file", f => File.WriteAllText(Path.Combine(f, "proto/a.proto"), "2") },
+        { "the generator of messages", f => File.WriteAllText(Path.Combine(f, "eng/kafka-codec/a.cs"), "2") },
         { "a props file", f => File.WriteAllText(Path.Combine(f, "Directory.Build.props"), "2") },
         { "the SDK", f => File.WriteAllText(Path.Combine(f, "sdk"), "2") },
         { "a deleted program", f => File.Delete(Path.Combine(f, "artifacts/streamctl")) },
