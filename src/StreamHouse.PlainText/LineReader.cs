@@ -81,7 +81,9 @@ internal sealed class LineReader(Stream input, int lineBytesMax = LineReader.Def
     private async Task FillAsync()
     {
         Memory<byte> free = MakeRoom();
-        int read = await (_text?.ReadAsync(_chars.AsMemory()) ?? input.ReadAsync(free[..ReadBytes])).ConfigureAwait(false);
+        int read = _text is null
+            ? await input.ReadAsync(free[..ReadBytes]).ConfigureAwait(false)
+            : await _text.ReadAsync(_chars.AsMemory()).ConfigureAwait(false);
         _isAtEnd = read == 0;
         _end += _text is null ? read : _encoder.GetBytes(_chars.AsSpan(0, read), free.Span, flush: _isAtEnd);
     }
