@@ -13,9 +13,9 @@ internal static class TextInput
     /// <summary>The limit of settings, certificates and secrets.</summary>
     public const int FileBytesMax = 4 << 20;
 
-    // An exception would not tell the line. So a wrong byte becomes NUL, which no text has.
+    // An exception would not tell the line. So a wrong byte becomes U+FFFF, which Unicode reserves for such marks.
     private static readonly Encoding StrictUtf8 =
-        Encoding.GetEncoding("utf-8", EncoderFallback.ExceptionFallback, new DecoderReplacementFallback("\0"));
+        Encoding.GetEncoding("utf-8", EncoderFallback.ExceptionFallback, new DecoderReplacementFallback("\uFFFF"));
 
     /// <summary>Reads a file or a pipe.</summary>
     /// <param name="path">The path. It may begin with <c>~</c>.</param>
@@ -49,7 +49,7 @@ internal static class TextInput
         using MemoryStream input = new(bytes.ToArray());
         using StreamReader reader = isLenient ? new(input) : Open(input);
         string text = reader.ReadToEnd();
-        int wrong = isLenient ? -1 : text.IndexOf('\0', StringComparison.Ordinal);
+        int wrong = isLenient ? -1 : text.IndexOfAny('\0', '\uFFFF');
         return wrong < 0 ? text : throw NoText(line: Clean(text[..wrong]).Count('\n') + 1);
     }
 
@@ -79,8 +79,8 @@ internal static class TextInput
     /// <summary>Cleans a document that another program has decoded: it drops the byte order mark, and reads a lone CR as a line end.</summary>
     public static string Clean(string text) => text.TrimStart('\uFEFF').Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
 
-    /// <summary>A NUL is valid UTF-8, but no text has it.</summary>
-    public static bool IsText(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes) && !bytes.Contains((byte)0);
+    /// <summary>NUL and U+FFFF are valid UTF-8, but no text has them.</summary>
+    public static bool IsText(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes) && !bytes.Contains((byte)0) && bytes.IndexOf("\uFFFF"u8) < 0;
 
     public static bool IsBlank(ReadOnlySpan<byte> line) => !line.ContainsAnyExcept((byte)' ', (byte)'\t');
 

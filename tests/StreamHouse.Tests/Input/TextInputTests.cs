@@ -58,6 +58,16 @@ public sealed class TextInputTests : IDisposable
         Should.Throw<InvalidDataException>(() => new TlsFiles("", "", _file).Read()).Message.ShouldContain("larger than 4 MiB");
     }
 
+    [Fact]
+    public async Task Lines_before_a_wrong_byte_are_read_and_its_own_is_named()
+    {
+        LineReader reader = new(new MemoryStream([.. "a \uFFFD\n"u8, .. Encoding.Latin1.GetBytes("Zürich\n")]));
+
+        (await reader.ReadTextAsync(Ct)).ShouldBe("a \uFFFD");
+
+        (await Should.ThrowAsync<InvalidDataException>(() => reader.ReadTextAsync(Ct))).Message.ShouldStartWith("Line 2 ");
+    }
+
     [Theory]
     [InlineData(@"data\r", "line end")]
     [InlineData("$HOME/data", "variable")]

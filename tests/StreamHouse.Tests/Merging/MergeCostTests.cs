@@ -137,8 +137,8 @@ public sealed class MergeCostTests
         await Eventually.TrueAsync(() => Task.FromResult(
             Enumerable.Range(0, topic.Partitions).All(p => rig.Status(topic, p) is var status && status.LogEndOffset > status.HighWatermark)));
 
-        // One flush takes all partitions. A further one could come after the upload, and would send the next round's first record alone.
-        await rig.Broker.FlushAsync(new(topic.Id, 0), Ct);
-        (await appends).ShouldAllBe(result => result.Error == BrokerErrorCode.None);
+        // A flush of single partitions would leave their bytes counted, and those would start an upload in the middle of a later round.
+        rig.Broker.Uploads.Objects.Flush();
+        (await appends.WaitAsync(Eventually.Limit)).ShouldAllBe(result => result.Error == BrokerErrorCode.None);
     }
 }

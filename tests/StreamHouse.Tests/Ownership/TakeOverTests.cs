@@ -89,7 +89,9 @@ public sealed class TakeOverTests
             if (call == nameof(ISessionStore.RegisterSessionAsync))
             {
                 Task.Run(last.StopAsync, Ct).GetAwaiter().GetResult();
-                wasStopped = Newest(rig).IsStopped;
+
+                // The starting server checks the database already, so a later milestone may follow at once.
+                wasStopped = rig.Milestones.Exists(key => Read(rig, key).IsStopped);
             }
         });
 
@@ -254,11 +256,10 @@ public sealed class TakeOverTests
     public void System_identifier_counts_only_if_both_sides_have_one(long installation, string stored, bool matches) =>
         new DatabaseIdentity(installation, 6, 7).Matches(stored).ShouldBe(matches);
 
-    private static Milestone Newest(OwnerRig rig)
-    {
-        string key = rig.Milestones[^1];
-        return Milestone.Parse(long.Parse(key[^25..^5], System.Globalization.CultureInfo.InvariantCulture), rig.Objects[key]);
-    }
+    private static Milestone Newest(OwnerRig rig) => Read(rig, rig.Milestones[^1]);
+
+    private static Milestone Read(OwnerRig rig, string key) =>
+        Milestone.Parse(long.Parse(key[^25..^5], System.Globalization.CultureInfo.InvariantCulture), rig.Objects[key]);
 
     private static async Task<SqlMetadataStore> StoppedAsync(OwnerRig rig)
     {
