@@ -25,7 +25,7 @@ internal sealed record PlantedRace(string Assembly, string Method, Action<Method
         ["a gRPC stream forgets its waiter after the lock"] =
             new("StreamHouse.FrontEnds.Grpc", "PendingAnswers.Add", Mistakes.StoreAfterLock("_answerAwaited"), Workload.Grpc),
         ["a Raft worker gets its work after the lock"] =
-            new("StreamHouse.Raft.Hosting", "Worker.TryPost", Mistakes.CallAfterLock("Add"), Workload.RaftHost),
+            new("StreamHouse.Raft.Hosting", "Worker.TryQueue", Mistakes.CallAfterLock("Add"), Workload.RaftHost),
         ["a producer stops observing after the lock"] =
             new("StreamHouse.Client", "PartitionProducer.NextToObserve", Mistakes.StoreAfterLock("_isObserving"), Workload.Client),
     };
