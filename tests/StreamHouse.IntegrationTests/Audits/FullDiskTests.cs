@@ -99,10 +99,22 @@ public sealed class FullDiskTests
 
             // The deletion frees a mebibyte of the reserve, which would be enough for a checkpoint.
             await client.Admin.DeleteTopicAsync("a");
-            (await Should.ThrowAsync<StreamHouseException>(client.Recovery.CreateCheckpointAsync())).Message.ShouldContain("space");
+            (await Should.ThrowAsync<StreamHouseException>(client.Recovery.CreateCheckpointAsync())).Message.ShouldMatch("space|is full");
 
+            // The server measures the room every two seconds. If it has seen the full disk, it refuses until it has measured again.
             File.Delete(ballast);
-            await client.Recovery.CreateCheckpointAsync();
+            await Eventually.TrueAsync(async () =>
+            {
+                try
+                {
+                    await client.Recovery.CreateCheckpointAsync();
+                    return true;
+                }
+                catch (StreamHouseException e) when (e.Message.Contains("is full", StringComparison.Ordinal))
+                {
+                    return false;
+                }
+            });
             new FileInfo(Path.Combine(folder, "metadata.db-reserve")).Length.ShouldBe(8 << 20);
         });
     }
