@@ -81,11 +81,17 @@ internal sealed class LineReader(Stream input, int lineBytesMax = LineReader.Def
     private async Task FillAsync()
     {
         Memory<byte> free = MakeRoom();
-        int read = _text is null
-            ? await input.ReadAsync(free[..ReadBytes]).ConfigureAwait(false)
-            : await _text.ReadAsync(_chars.AsMemory()).ConfigureAwait(false);
-        _isAtEnd = read == 0;
-        _end += _text is null ? read : _encoder.GetBytes(_chars.AsSpan(0, read), free.Span, flush: _isAtEnd);
+        if (_text is null)
+        {
+            int bytes = await input.ReadAsync(free[..ReadBytes]).ConfigureAwait(false);
+            _isAtEnd = bytes == 0;
+            _end += bytes;
+            return;
+        }
+        int chars = await _text.ReadAsync(_chars.AsMemory()).ConfigureAwait(false);
+        _isAtEnd = chars == 0;
+        TextInput.MarkDamage(_text, _chars.AsSpan(0, chars));
+        _end += _encoder.GetBytes(_chars.AsSpan(0, chars), free.Span, flush: _isAtEnd);
     }
 
     // A character takes up to three bytes.

@@ -48,9 +48,19 @@ internal static class TextInput
     {
         using MemoryStream input = new(bytes.ToArray());
         using StreamReader reader = isLenient ? new(input) : Open(input);
-        string text = reader.ReadToEnd();
-        int wrong = isLenient ? -1 : text.IndexOfAny('\0', '\uFFFF');
-        return wrong < 0 ? text : throw NoText(line: Clean(text[..wrong]).Count('\n') + 1);
+        char[] text = reader.ReadToEnd().ToCharArray();
+        MarkDamage(reader, text);
+        int wrong = isLenient ? text.IndexOf('\uFFFF') : text.IndexOfAny('\0', '\uFFFF');
+        return wrong < 0 ? new(text) : throw NoText(line: Clean(new(text, 0, wrong)).Count('\n') + 1);
+    }
+
+    /// <summary>In UTF-16, a reader turns half a character into U+FFFD. This makes <see cref="IsText"/> refuse it.</summary>
+    public static void MarkDamage(StreamReader reader, Span<char> text)
+    {
+        if (reader.CurrentEncoding.CodePage != StrictUtf8.CodePage)
+        {
+            text.Replace('\uFFFD', '\uFFFF');
+        }
     }
 
     /// <summary>Returns the text as UTF-8 without a byte order mark. It copies only text of another encoding.</summary>

@@ -65,7 +65,9 @@ internal sealed record TlsFiles(string Certificate, string Key, string Authority
         {
             throw new InvalidDataException($"The file '{path}' contains an incomplete certificate.");
         }
-        return certificates.Count > 0 ? certificates : throw new InvalidDataException($"The file '{path}' contains no certificate in PEM format.");
+        return certificates.Count > 0
+            ? certificates
+            : throw new InvalidDataException($"The file '{path}' contains no certificate in PEM format. If it is PEM, save it as UTF-8.");
     }
 
     private SslStreamCertificateContext ParseOwn(string certificate, string key)

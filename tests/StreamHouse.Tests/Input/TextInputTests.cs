@@ -69,6 +69,29 @@ public sealed class TextInputTests : IDisposable
     }
 
     [Theory]
+    [InlineData("FFFE 6100 0A00 7B")]
+    [InlineData("FFFE 6100 0A00 3CD8 0A00")]
+    [InlineData("FEFF 0061 000A DF89 0062")]
+    public async Task Half_a_character_of_utf16_is_refused(string hex)
+    {
+        byte[] file = Convert.FromHexString(hex.Replace(" ", "", StringComparison.Ordinal));
+        LineReader reader = new(new MemoryStream(file));
+
+        (await reader.ReadTextAsync(Ct)).ShouldBe("a");
+
+        (await Should.ThrowAsync<InvalidDataException>(() => reader.ReadTextAsync(Ct))).Message.ShouldStartWith("Line 2 ");
+        Should.Throw<InvalidSettingsException>(() => Bind(file)).Message.ShouldContain("Line 2 ");
+    }
+
+    [Fact]
+    public void Certificate_in_utf16_without_a_mark_gets_its_cause()
+    {
+        File.WriteAllBytes(_file, Encoding.Unicode.GetBytes("-----BEGIN CERTIFICATE-----"));
+
+        Should.Throw<InvalidDataException>(() => new TlsFiles("", "", _file).Read()).Message.ShouldContain("save it as UTF-8");
+    }
+
+    [Theory]
     [InlineData(@"data\r", "line end")]
     [InlineData("$HOME/data", "variable")]
     [InlineData("~bob/data", "~USER")]

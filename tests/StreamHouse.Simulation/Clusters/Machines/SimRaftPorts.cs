@@ -51,6 +51,7 @@ internal sealed class SimRaftPorts(SimWires wires, SimMachine machine, SimProces
         private SimTimer? _timer;
         private bool _isRunning;
         private bool _isDue;
+        private bool _isStepping;
 
         public void Start()
         {
@@ -67,7 +68,26 @@ internal sealed class SimRaftPorts(SimWires wires, SimMachine machine, SimProces
             }
         }
 
+        // A real loop refuses when its own thread is just stepping. That can happen at any time.
+        public bool TryStepHere()
+        {
+            bool steps = _isRunning && !_isStepping && process.Random.Chance(0.75);
+            if (steps)
+            {
+                Step();
+            }
+            return steps;
+        }
+
         public void Stop() => _isRunning = false;
+
+        private TimeSpan Step()
+        {
+            _isStepping = true;
+            TimeSpan delay = step();
+            _isStepping = false;
+            return delay;
+        }
 
         private void RunAfter(TimeSpan delay)
         {
@@ -78,7 +98,7 @@ internal sealed class SimRaftPorts(SimWires wires, SimMachine machine, SimProces
         private void Run()
         {
             _isDue = false;
-            TimeSpan delay = _isRunning ? step() : Timeout.InfiniteTimeSpan;
+            TimeSpan delay = _isRunning ? Step() : Timeout.InfiniteTimeSpan;
             if (delay == TimeSpan.Zero)
             {
                 Wake();
