@@ -3,11 +3,12 @@
 #   ./bench.sh [--against CHECKOUT...] [--only GROUP,...] [--cluster] [--plain] [ROUNDS]
 #   ./bench.sh --only PART [ROUNDS]
 # ROUNDS are 3 by default. --against measures the servers of other checkouts in turn with this one, and compares each row with the best of them.
-# Each checkout needs 4 GB of disk. BENCH_REPORT names a file that gets the table so far after each round. The first three groups run by default.
-# --cluster runs the first four groups on three nodes. --plain turns off TLS and logins, which the clients of only the first five groups use.
+# Each checkout needs 4 GB of disk. BENCH_REPORT names a file that gets the table so far after each round. The first four groups run by default.
+# --cluster runs the first five groups on three nodes. --plain turns off TLS and logins, which the clients of only the first six groups use.
 #   throughput writing and reading, with the requests of Java's client
-#   latency    one record at a time, and steady rates
+#   latency    one record at a time, and 50,000 records/s
 #   dotnet     StreamHouse's client
+#   rates      a lower and a higher steady rate
 #   coordinating  transactions, offsets and the creation of partitions
 #   agent      the processor time and the GETs that a GB costs an agent of a fleet
 #   idle       idle consumers, many connections, and the metadata of many partitions

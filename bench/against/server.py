@@ -69,33 +69,47 @@ def throughput(server: Server) -> Rows:
 
 def latency(server: Server) -> Rows:
     yield "one at a time, p50, ms", produce(server, ONE_AT_A_TIME)["p50"]
+    yield from steady(server, per_second=50_000, seconds=8)
 
-    # Both runs are long enough for an upload, which begins at 32 MiB or after 30 s.
-    for per_second, seconds in ((50_000, 8), (5000, 32)):
-        found = produce(server, f"records={per_second * seconds} rate={per_second} partitions=6")
-        yield f"{per_second:,} records/s, p99, ms", found["p99"]
-        yield f"{per_second:,} records/s, processor s", found["processor"]
+
+def steady(server: Server, per_second: int, seconds: int) -> Rows:
+    """The run must be long enough for an upload, which begins at 32 MiB or after 30 s."""
+    found = produce(server, f"records={per_second * seconds} rate={per_second} partitions=6")
+    yield f"{per_second:,} records/s, p99, ms", found["p99"]
+    yield f"{per_second:,} records/s, processor s", found["processor"]
+
+
+def dotnet_write(server: Server, topic: str, *arguments: object) -> dict[str, float]:
+    return server.streamctl("bench", "produce", topic, "--batch-records", 10_000, *arguments)
+
+
+def dotnet_steady(server: Server, topic: str, per_second: int, seconds: int) -> Rows:
+    before = server.processor_seconds()
+    found = dotnet_write(server, topic, "--rate", per_second, "--count", per_second * (seconds + 5), "--warm-up", per_second * 5)
+    work = f".NET: {per_second:,} records/s"
+    yield f"{work}, p50, ms", found["p50"]
+    yield f"{work}, p99, ms", found["p99"]
+    yield f"{work}, processor s", server.processor_seconds() - before
+    yield f"{work}, peak memory of the producer, MiB", found["peakMebibytes"]
+
+
+def rates(server: Server) -> Rows:
+    yield from steady(server, per_second=5000, seconds=32)
+    with own_topic(server) as topic:
+        server.streamctl("topic", "create", topic, "--partitions", 6)
+        yield from dotnet_steady(server, topic, per_second=100_000, seconds=10)
 
 
 def dotnet(server: Server) -> Rows:
     with own_topic(server) as topic:
         server.streamctl("topic", "create", topic, "--partitions", 6)
-        write = ("bench", "produce", topic, "--batch-records", 10_000)
-        for per_second, seconds in ((100_000, 10), (50_000, 60)):
-            before = server.processor_seconds()
-            found = server.streamctl(*write, "--rate", per_second, "--count", per_second * (seconds + 5), "--warm-up", per_second * 5)
-            work = f".NET: {per_second:,} records/s"
-            yield f"{work}, p50, ms", found["p50"]
-            yield f"{work}, p99, ms", found["p99"]
-            yield f"{work}, processor s", server.processor_seconds() - before
-            yield f"{work}, peak memory of the producer, MiB", found["peakMebibytes"]
-        yield ".NET: one at a time, p50, ms", server.streamctl(*write, "--one-at-a-time", "--count", 5000, "--warm-up", 3000)["p50"]
+        yield from dotnet_steady(server, topic, per_second=50_000, seconds=60)
+        yield ".NET: one at a time, p50, ms", dotnet_write(server, topic, "--one-at-a-time", "--count", 5000, "--warm-up", 3000)["p50"]
 
     # A topic of its own. The reader starts at the first record, and would otherwise read the small batches of the steady rates.
     with own_topic(server) as topic:
         server.streamctl("topic", "create", topic, "--partitions", 6)
-        write = ("bench", "produce", topic, "--batch-records", 10_000)
-        yield ".NET: write 100 B, records/s", server.streamctl(*write, "--count", 3_000_000)["recordsPerSecond"]
+        yield ".NET: write 100 B, records/s", dotnet_write(server, topic, "--count", 3_000_000)["recordsPerSecond"]
         yield ".NET: read 100 B, records/s", server.streamctl("bench", "consume", topic, "--count", 3_000_000)["recordsPerSecond"]
     yield ".NET: size of JSON orders with LZ4, %", 100 * stored_bytes(server, "lz4") / stored_bytes(server, "none")
 

@@ -9,7 +9,7 @@ from bare import bare
 from disturbances import growth, tail
 from fleet import agent
 from programs import Broker, Rows, Server, figures, serve_floor
-from server import dotnet, latency, throughput, warm_up
+from server import dotnet, latency, rates, throughput, warm_up
 from sites import serve, serve_cluster
 
 LARGE_BATCHES = ("linger.ms=5",)
@@ -38,8 +38,10 @@ def coordinating(server: Server) -> Rows:
     server.kload("commit", topic, "duration=10")
     yield "offsets of 8 groups, commits/s", server.kload("commit", topic, "duration=3")["commitsPerSecond"]
     seconds = 1 / server.load("create", "wide", 1, 1, 1000)
-    yield "1,000 partitions created and written, s", seconds + 1000 / server.load("produce", "wide", 1000, 100, 1000, "linger.ms=0")
-    time.sleep(UPLOAD_SECONDS)
+    seconds += 1000 / server.load("produce", "wide", 1000, 100, 1000, "linger.ms=0")
+    uploaded_at = time.monotonic() + UPLOAD_SECONDS
+    yield "1,000 partitions created and written, s", seconds
+    time.sleep(max(0, uploaded_at - time.monotonic()))
     before = server.processor_seconds()
     time.sleep(IDLE_SECONDS)
     yield "those partitions when idle, % of a core", (server.processor_seconds() - before) * 100 / IDLE_SECONDS
@@ -80,12 +82,12 @@ def bucket(tools: Path, checkout: Path) -> Rows:
             yield f"bucket: read {size:,} B, {partitions:,} partition{'s' * (partitions > 1)}, records/s", rate
 
 
-SHARING_A_SERVER: dict[str, Callable[[Server], Rows]] = {group.__name__: group for group in (throughput, latency, dotnet, coordinating)}
+SHARING_A_SERVER: dict[str, Callable[[Server], Rows]] = {group.__name__: group for group in (throughput, latency, dotnet, rates, coordinating)}
 ON_THEIR_OWN = {group.__name__: group for group in (idle, tail, growth, disk, bucket, bare)}
 SECURED = [*SHARING_A_SERVER, "agent"]
 GROUPS = [*SECURED, *ON_THEIR_OWN, "confluent"]
 SITES = {"server": serve, "cluster": serve_cluster}
-DEFAULT_GROUPS = ["throughput", "latency", "dotnet"]
+DEFAULT_GROUPS = ["throughput", "latency", "dotnet", "rates"]
 
 
 def measure(tools: Path, checkout: Path, groups: list[str], site: str, is_secure: bool) -> Rows:
