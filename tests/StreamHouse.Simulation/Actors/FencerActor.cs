@@ -7,10 +7,10 @@ namespace StreamHouse.Simulation.Actors;
 /// <summary>Ends sessions of live processes and takes one of their leases. Then it releases the lease, or lets its own session expire.</summary>
 internal sealed class FencerActor : Actor
 {
-    private readonly SimMetadataStore _metadata;
+    private readonly IMetadataStore _metadata;
 
     public FencerActor(SimWorld world, string name)
-        : base(world, name) => _metadata = new SimMetadataStore(world.Database, Process);
+        : base(world, name) => _metadata = SimMetadataStore.Connect(world.Database, Process);
 
     /// <summary>Number of leases taken.</summary>
     public int Taken { get; private set; }

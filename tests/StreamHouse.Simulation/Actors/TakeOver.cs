@@ -1,7 +1,6 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Simulation.Kernel;
-using StreamHouse.Simulation.World.Metadata;
 
 namespace StreamHouse.Simulation.Actors;
 
@@ -10,7 +9,7 @@ internal static class TakeOver
 {
     /// <summary>Ends the session of a lease's holder, then takes the lease for a session that lasts two seconds.</summary>
     /// <returns>The lease and its new holder; null if another process was faster.</returns>
-    public static async Task<Lease?> ForceAsync(SimMetadataStore metadata, Lease lease, string name, SimRandom random)
+    public static async Task<Lease?> ForceAsync(IMetadataStore metadata, Lease lease, string name, SimRandom random)
     {
         Session session = new(new Guid(random.NextUInt64().ToString("x32", null)), name, new Dictionary<string, string>());
         await metadata.RegisterSessionAsync(session, TimeSpan.FromSeconds(2), CancellationToken.None);
@@ -27,6 +26,6 @@ internal static class TakeOver
     }
 
     /// <summary>Releases a lease, so that any process can take it.</summary>
-    public static Task ReleaseAsync(SimMetadataStore metadata, Lease lease, Guid taker) =>
+    public static Task ReleaseAsync(IMetadataStore metadata, Lease lease, Guid taker) =>
         metadata.ReleaseLeasesAsync(taker, [new HeldLease(lease.Partition, lease.Epoch)], successor: null, TimeSpan.Zero, CancellationToken.None);
 }

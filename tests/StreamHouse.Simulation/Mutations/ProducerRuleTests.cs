@@ -138,7 +138,7 @@ public sealed class ProducerRuleTests
     // Somebody takes the lease by force for two seconds. Ends once the node has noticed.
     private static async Task LoseLeaseAsync(SimKernel kernel, SimWorld world, SimNode node, TopicPartition partition)
     {
-        SimMetadataStore metadata = new(world.Database, kernel.World);
+        IMetadataStore metadata = SimMetadataStore.Connect(world.Database, kernel.World);
         Lease lease = (await metadata.ListLeasesAsync(CancellationToken.None)).Single(l => l.Partition == partition);
         (await TakeOver.ForceAsync(metadata, lease, "rival", new SimRandom(1))).ShouldNotBeNull();
         await BrokenNode.UntilAsync(kernel, () => !node.Broker!.Partitions.Describe(partition).Online);

@@ -44,7 +44,7 @@ internal static class QueueScript
         TopicPartition partition = new(queue.Topic.Id, 0);
         SimNode former = await SharedCluster.HolderAsync(queue.Run, partition);
         queue.World.Database.CutOff[former.Process.Name] = TimeSpan.MaxValue;
-        await FaultPlan.EndSessionAsync(new SimMetadataStore(queue.World.Database, queue.Kernel.World), former.Broker!.Server.Incarnation);
+        await FaultPlan.EndSessionAsync(SimMetadataStore.Connect(queue.World.Database, queue.Kernel.World), former.Broker!.Server.Incarnation);
         queue.Server = await SharedCluster.HolderAsync(queue.Run, partition, former);
         await queue.WaitAsync(0.1);
         return former;

@@ -62,7 +62,7 @@ internal sealed class QuorumFaults(QuorumFleet fleet, IReadOnlyList<TopicPartiti
     {
         if (machine.Engine!.Broker is { } broker)
         {
-            _ = FaultPlan.EndSessionAsync(new SimMetadataStore(world.Database, world.Kernel.World), broker.Server.Incarnation);
+            _ = FaultPlan.EndSessionAsync(SimMetadataStore.Connect(world.Database, world.Kernel.World), broker.Server.Incarnation);
         }
     }
 

@@ -59,7 +59,7 @@ internal sealed class QuorumIncident(string name, int agents, Func<QuorumScript,
         await s.Fleet.AskAsync(b => b.Cluster.Replicas!.ElectPreferredAsync([s.Partition], CancellationToken.None));
         await s.AppendAsync();
         Lease row = s.Row;
-        await new SimMetadataStore(s.Run.World.Database, s.Run.Kernel.World)
+        await SimMetadataStore.Connect(s.Run.World.Database, s.Run.Kernel.World)
             .TakeQuorumLeasesAsync(old.Holder!.Value, [new(s.Partition, old.GroupId, old.Term)], CancellationToken.None);
         Require(s.Row.Epoch == row.Epoch, "A deposed leader has fenced its successor.");
         s.Fleet.HostOf(s.Leader).Replicas[row.GroupId].Propose(new TailEntry(TailEntryKind.Open, old.Epoch, old.EndOffset).Encode(), row.Term);

@@ -130,13 +130,13 @@ internal static class FaultPlan
                 await w.Kernel.DelayAsync(later);
                 if (w.Nodes[node].Broker is { } broker)
                 {
-                    await EndSessionAsync(new SimMetadataStore(w.Database, w.Kernel.World), broker.Server.Incarnation);
+                    await EndSessionAsync(SimMetadataStore.Connect(w.Database, w.Kernel.World), broker.Server.Incarnation);
                 }
             });
         });
     }
 
-    public static async Task EndSessionAsync(SimMetadataStore metadata, Guid incarnation)
+    public static async Task EndSessionAsync(IMetadataStore metadata, Guid incarnation)
     {
         try
         {

@@ -65,7 +65,7 @@ public sealed class SharedClusterTests
         LocalBroker successor = world.Nodes[1].Broker!;
         await old.AppendAsync(partition, Batch(1));
         world.Database.CutOff[world.Nodes[0].Process.Name] = kernel.Now + Agent.SessionTimeToLive;
-        await new SimMetadataStore(world.Database, kernel.World).CloseSessionAsync(old.Server.Incarnation, CancellationToken.None);
+        await SimMetadataStore.Connect(world.Database, kernel.World).CloseSessionAsync(old.Server.Incarnation, CancellationToken.None);
         while ((await successor.AppendAsync(partition, Batch(2))).Error != BrokerErrorCode.None)
         {
             await kernel.DelayAsync(TimeSpan.FromMilliseconds(100));

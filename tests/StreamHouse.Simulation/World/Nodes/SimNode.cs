@@ -173,7 +173,8 @@ internal sealed class SimNode : IDisposable
         try
         {
             BrokerPorts ports = new(
-                new SimMetadataStore(_world.Database, process, embedded: _shared is null), new SimObjectStore(_world.Bucket, process), new SimLogDevice(Disk, process),
+                SimMetadataStore.Connect(_world.Database, process, embedded: _shared is null),
+                new SimObjectStore(_world.Bucket, process), new SimLogDevice(Disk, process),
                 process.Clock, process.Random, metrics, new SimLoggers(process))
             {
                 PeerCalls = _shared is null ? null : new SimPeerCalls(_world, process),
