@@ -1,7 +1,7 @@
 namespace StreamHouse.Tests.Support;
 
 /// <summary>A clock that only moves when told. <see cref="Advance"/> runs due timers in the order of their time.</summary>
-public sealed class ManualTimeProvider : TimeProvider
+public class ManualTimeProvider : TimeProvider
 {
     private readonly Lock _gate = new();
     private readonly List<ManualTimer> _timers = [];
@@ -74,6 +74,7 @@ public sealed class ManualTimeProvider : TimeProvider
     public void Advance(TimeSpan by)
     {
         DateTimeOffset target = new DateTimeOffset(GetTimestamp(), TimeSpan.Zero) + by;
+        Settle();
         while (true)
         {
             ManualTimer? due;
@@ -94,7 +95,13 @@ public sealed class ManualTimeProvider : TimeProvider
                 }
             }
             due.Fire();
+            Settle();
         }
+    }
+
+    /// <summary>Runs everything that is ready, without advancing the time. A plain clock leaves that to other threads.</summary>
+    public virtual void Settle()
+    {
     }
 
     private sealed class ManualTimer(ManualTimeProvider clock, TimerCallback callback, object? state) : ITimer
