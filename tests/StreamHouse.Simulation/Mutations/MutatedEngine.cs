@@ -63,7 +63,7 @@ internal static class MutatedEngine
     private static Assembly Load()
     {
         AssemblyLoadContext context = new(nameof(MutatedEngine));
-        foreach (byte[] compiled in EngineCompiler.Compile(EnginePatches.All))
+        foreach (byte[] compiled in EngineCompiler.Compile(Patch.All))
         {
             using MemoryStream image = new(compiled);
             context.LoadFromStream(image);

@@ -11,8 +11,8 @@ public sealed class MutatedEngineTests
     [Fact]
     public void Every_break_has_patches_that_match_the_source()
     {
-        EnginePatches.All.Select(p => p.Break).Distinct().Order().ShouldBe(Enum.GetValues<EngineBreak>().Where(b => b != EngineBreak.None));
-        PatchedSources.Read(EnginePatches.All).Values.Sum(source => source.AsSpan().Count("Mutant.Break ==")).ShouldBe(EnginePatches.All.Count);
+        Patch.All.Select(p => p.Break).Distinct().Order().ShouldBe(Enum.GetValues<EngineBreak>().Where(b => b != EngineBreak.None));
+        PatchedSources.Read(Patch.All).Values.Sum(source => source.AsSpan().Count("Mutant.Break ==")).ShouldBe(Patch.All.Count);
     }
 
     [Theory]

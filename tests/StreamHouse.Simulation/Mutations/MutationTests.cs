@@ -7,29 +7,16 @@ namespace StreamHouse.Simulation.Mutations;
 [Full]
 public sealed class MutationTests
 {
-    /// <summary>For each break: its name, what it does wrong, and the number of seeds within which a check must fail.</summary>
-    public static TheoryData<string, string, int> Breaks
-    {
-        get
-        {
-            TheoryData<string, string, int> data = [];
-            foreach (DeliberateBreak one in DeliberateBreak.All)
-            {
-                data.Add(one.Name, one.Rule, one.SeedsMax);
-            }
-            return data;
-        }
-    }
+    public static TheoryData<string> Breaks => [.. DeliberateBreak.All.Select(one => one.Name)];
 
     [Theory]
     [MemberData(nameof(Breaks))]
-    public void A_break_is_caught_within_its_number_of_seeds(string name, string rule, int seedsMax) =>
-        AssertCaught(DeliberateBreak.Find(name)! with { Rule = rule, SeedsMax = seedsMax });
+    public void A_break_is_caught_within_its_number_of_seeds(string name) => AssertCaught(DeliberateBreak.Find(name)!);
 
     [Fact]
     public void A_forward_after_the_fence_is_caught() => AssertCaught(DeliberateBreak.Find(nameof(Mutation.SkipTheFence))! with
     {
-        Rule = "store a forwarded batch after the fence", Scenario = new ApiServers().Name, Seed = 2, SeedsMax = 10,
+        Scenario = new ApiServers().Name, Seed = 2, SeedsMax = 10,
     });
 
     [Fact]
@@ -53,7 +40,7 @@ public sealed class MutationTests
             }
         }
         Assert.Fail(
-            $"{broken.Name} ({broken.Rule}) went unnoticed. To repeat only this break:\n"
+            $"{broken.Name} went unnoticed. To repeat only this break:\n"
             + $"./simulate.sh --break {broken.Name} --scenario '{broken.Scenario}' --seeds 1..{broken.SeedsMax}");
     }
 

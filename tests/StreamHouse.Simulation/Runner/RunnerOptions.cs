@@ -16,7 +16,7 @@ internal sealed record RunnerOptions
           --jobs J         seeds at a time (1)
           --trace FILE     write the whole trace of one seed
           --no-shrink      do not look for the fewest faults that still make a seed fail
-          --break NAME     break a rule on purpose (docs/internals/simulation.md has the names): seeds should fail
+          --break NAME     break a rule on purpose (EngineBreak and Mutation have the names): seeds should fail
         STREAMHOUSE_SIM_SEED=N runs seed N alone.
         """;
 

@@ -71,7 +71,7 @@ internal sealed class SimulationRunner(RunnerOptions options, TextWriter output)
             {
                 using StreamWriter? trace = options.TraceFile is { } file ? new StreamWriter(file) : null;
                 using Timer slow = new(_ => ReportSlow(scenario, seed), null, SlowAfter, SlowAfter);
-                SeedResult result = SeedRun.Run(scenario, seed, null, trace, options.Break?.Apply);
+                SeedResult result = SeedRun.Run(scenario, seed, null, trace, options.Break is { } broken ? broken.Apply : null);
                 string? report = result.Failure is null ? null : FailureReport.Write(result, options.Shrink && options.Break is null);
                 lock (_lock)
                 {

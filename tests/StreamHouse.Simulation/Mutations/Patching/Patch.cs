@@ -1,3 +1,5 @@
+using System.Reflection;
+
 namespace StreamHouse.Simulation.Mutations.Patching;
 
 /// <summary>One change of the engine's source that runs only while its break is switched on.</summary>
@@ -10,6 +12,14 @@ namespace StreamHouse.Simulation.Mutations.Patching;
 /// <param name="Replacement">What runs instead.</param>
 internal sealed record Patch(EngineBreak Break, string File, string Code, string Replacement)
 {
+    /// <summary>The patches in the order in which they are applied.</summary>
+    public static IReadOnlyList<Patch> All { get; } =
+    [
+        .. from what in Enum.GetValues<EngineBreak>()
+           from patch in typeof(EngineBreak).GetField(what.ToString())!.GetCustomAttributes<PatchAttribute>()
+           select new Patch(what, patch.File, patch.Code, patch.Replacement),
+    ];
+
     /// <summary>Returns the source with both the original code and the replacement, and a switch between them.</summary>
     /// <exception cref="InvalidOperationException">The code does not occur exactly once.</exception>
     public string ApplyTo(string source)
