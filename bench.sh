@@ -65,7 +65,7 @@ case $only in
   fleet | api | requests | merging | compaction | scaling | puts | telemetry | rights | zones | txn | cluster | console | search) ;;
   balance | quorum | everyday | checkpoints | backups | cold | regions | split | queues | outbox | registry | raft) ;;
   *)
-    [[ $only, =~ ^(,|((throughput|latency|dotnet|coordinating|agent|idle|confluent|tail|growth|disk|bucket|bare),)+)$ ]] || usage
+    [[ $only, =~ ^(,|((throughput|latency|dotnet|rates|coordinating|agent|idle|confluent|tail|growth|disk|bucket|bare),)+)$ ]] || usage
     exec bench/against.sh "$rounds" "$only" "$site" "$security" "${others[@]}" ;;
 esac
 [ ${#others[@]} = 0 ] && [ "$site $security" = "server secure" ] || usage
