@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace StreamHouse.Client;
 
 /// <summary>The balancer's plan and its past.</summary>
@@ -5,7 +7,8 @@ namespace StreamHouse.Client;
 /// <param name="Summary">Why there is a plan or none.</param>
 /// <param name="Planned">What it would do now.</param>
 /// <param name="Made">Its last steps, newest first.</param>
-public sealed record BalanceInfo(bool IsOn, string Summary, IReadOnlyList<BalanceStepInfo> Planned, IReadOnlyList<BalanceStepInfo> Made);
+public sealed record BalanceInfo(
+    [property: JsonPropertyName("on")] bool IsOn, string Summary, IReadOnlyList<BalanceStepInfo> Planned, IReadOnlyList<BalanceStepInfo> Made);
 
 /// <summary>What a step of the balancer changes.</summary>
 public enum BalanceStepKind
@@ -32,4 +35,5 @@ public enum BalanceStepKind
 /// <param name="Reason">Why.</param>
 /// <param name="At">When the step was made. Null if it is only planned.</param>
 public sealed record BalanceStepInfo(
-    BalanceStepKind Kind, TopicPartition Partition, string From, string? To, long BytesPerSecond, string Reason, DateTimeOffset? At);
+    [property: JsonPropertyName("action")] BalanceStepKind Kind, TopicPartition Partition, string From, string? To, long BytesPerSecond,
+    string Reason, DateTimeOffset? At);

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace StreamHouse.Client;
 
 /// <summary>The agents' last reports of their load.</summary>
@@ -7,6 +9,7 @@ namespace StreamHouse.Client;
 public sealed record LoadsInfo(long HotBytesPerSecond, IReadOnlyList<AgentLoadInfo> Agents, IReadOnlyList<PartitionLoadInfo> Partitions)
 {
     /// <summary>The mean of the agents' weighted loads. 0 without agents.</summary>
+    [JsonIgnore]
     public double MeanBytesPerSecond => Agents.Count == 0 ? 0 : Agents.Average(agent => agent.WeightedBytesPerSecond);
 }
 
@@ -28,8 +31,10 @@ public sealed record AgentLoadInfo(
 public sealed record PartitionLoadInfo(TopicPartition Partition, string Agent, long BytesPerSecond, DateTimeOffset? HotSince, double? LargestKeyShare)
 {
     /// <summary>Whether the partition is hot.</summary>
+    [JsonPropertyName("hot")]
     public bool IsHot => HotSince is not null;
 
     /// <summary>Whether one key has half the bytes or more. A split does not help then, because a key stays in one partition.</summary>
+    [JsonIgnore]
     public bool HasDominantKey => LargestKeyShare >= 0.5;
 }

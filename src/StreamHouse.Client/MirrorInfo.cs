@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace StreamHouse.Client;
 
 /// <summary>The state of a mirror, of a link of an active-active topic, or of one of their partitions. A whole shows its worst partition.</summary>
@@ -63,12 +65,14 @@ public sealed record MirrorInfo(string Topic, string Link, string Source, Mirror
     public string Groups { get; init; } = "";
 
     /// <summary>Whether the ACLs of the topic and of those groups follow.</summary>
+    [JsonPropertyName("acls")]
     public bool CopiesAcls { get; init; }
 
     /// <summary>The most bytes that it copies per second. 0 for no limit.</summary>
     public long BytesPerSecond { get; init; }
 
     /// <summary>Whether the promotion was forced.</summary>
+    [JsonPropertyName("forced")]
     public bool IsForced { get; init; }
 
     /// <summary>What a promotion loses or has lost besides the lag. A planned promotion without warnings has lost nothing.</summary>

@@ -63,9 +63,12 @@ public sealed class NodeAdmin
     internal async Task<NodesInfo> ListOnceAsync(CancellationToken ct) =>
         NodeConversions.ToNodes(await _caller.CallOnceAsync(ClusterService.ListNodes, new ListNodesRequest(), ct).OffContext());
 
-    private async Task<IReadOnlyList<NodeCheck>> SendCheckAsync(string name, CancellationToken ct) =>
-        NodeConversions.ToChecks(
-            await _caller.CallAsync(ClusterService.CheckNodes, new CheckNodesRequest { Name = name }, isRepeatable: true, ct).OffContext());
+    private async Task<IReadOnlyList<NodeCheck>> SendCheckAsync(string name, CancellationToken ct)
+    {
+        CheckNodesRequest request = new() { Name = name };
+        CheckNodesResponse answer = await _caller.CallAsync(ClusterService.CheckNodes, request, isRepeatable: true, ct).OffContext();
+        return [.. answer.Nodes.Select(NodeConversions.ToCheck)];
+    }
 
     private Task<LeaveNodeResponse> SendLeaveAsync(string name, string successor, bool force, CancellationToken ct)
     {

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace StreamHouse.Client;
 
 /// <summary>The state of a Raft cluster.</summary>
@@ -12,6 +14,7 @@ public sealed record NodesInfo(string? Leader, IReadOnlyList<NodeInfo> Nodes)
     public int VotersWanted { get; init; }
 
     /// <summary>How many voters the leader has heard from in the last seconds.</summary>
+    [JsonIgnore]
     public int VotersLive => Nodes.Count(n => n is { Seat: NodeSeat.Voter, IsLive: true, State: not NodeState.Left });
 
     /// <summary>How many copies each object should have. 0 if the objects are in a bucket.</summary>
@@ -37,17 +40,18 @@ public sealed record NodesInfo(string? Leader, IReadOnlyList<NodeInfo> Nodes)
 /// <param name="State">Whether it stays.</param>
 public sealed record NodeInfo(int Id, string Name, string Address, NodeState State)
 {
+    /// <summary>Its part in the metadata.</summary>
+    public NodeSeat Seat { get; init; }
+
+    /// <summary>Whether the leader has heard from it in the last seconds.</summary>
+    [JsonPropertyName("live")]
+    public bool IsLive { get; init; }
+
     /// <summary>Its failure zone, or empty.</summary>
     public string Zone { get; init; } = "";
 
     /// <summary>The version of its software.</summary>
     public string Version { get; init; } = "";
-
-    /// <summary>Its part in the metadata.</summary>
-    public NodeSeat Seat { get; init; }
-
-    /// <summary>Whether the leader has heard from it in the last seconds.</summary>
-    public bool IsLive { get; init; }
 
     /// <summary>How many entries of the metadata's log it lacks. 0 without a seat.</summary>
     public long EntriesBehind { get; init; }
@@ -62,6 +66,7 @@ public sealed record NodeInfo(int Id, string Name, string Address, NodeState Sta
     public long? FreeBytes { get; init; }
 
     /// <summary>Whether it refuses copies, because only the reserve for its log is left.</summary>
+    [JsonPropertyName("full")]
     public bool IsFull { get; init; }
 
     /// <summary>What its join or leave waits for, as a sentence for operators. Empty if nothing is under way.</summary>

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace StreamHouse.Client;
 
 /// <summary>The state of a quorum partition.</summary>
@@ -61,7 +63,8 @@ public enum PartitionRole
 /// <param name="IsAdding">Whether the present move adds it.</param>
 /// <param name="IsRemoving">Whether the present move removes it.</param>
 public sealed record PartitionReplica(
-    string Agent, int NodeId, string Zone, PartitionRole Role, bool IsInSync, long? Lag, bool IsAdding, bool IsRemoving);
+    string Agent, int NodeId, string Zone, PartitionRole Role, [property: JsonPropertyName("inSync")] bool IsInSync, long? Lag,
+    [property: JsonPropertyName("adding")] bool IsAdding, [property: JsonPropertyName("removing")] bool IsRemoving);
 
 /// <summary>A quorum partition with its replicas.</summary>
 /// <param name="Partition">The partition.</param>
@@ -71,13 +74,14 @@ public sealed record PartitionReplica(
 /// <param name="IsUnderReplicated">Whether fewer replicas are in sync than it had before its present move.</param>
 /// <param name="Replicas">The wanted replicas, the preferred leader first. Those that a move removes come last.</param>
 public sealed record ReplicatedPartition(
-    TopicPartition Partition, ReplicationState State, MigrationStep Step, string? Leader, bool IsUnderReplicated,
-    IReadOnlyList<PartitionReplica> Replicas)
+    TopicPartition Partition, ReplicationState State, MigrationStep Step, string? Leader,
+    [property: JsonPropertyName("underReplicated")] bool IsUnderReplicated, IReadOnlyList<PartitionReplica> Replicas)
 {
     /// <summary>The agents that a rollback would return to. Empty if there is no move to undo.</summary>
     public IReadOnlyList<string> FormerAgents { get; init; } = [];
 
     /// <summary>The number of wanted replicas.</summary>
+    [JsonIgnore]
     public int Factor => Replicas.Count(r => !r.IsRemoving);
 }
 

@@ -218,8 +218,7 @@ public sealed class SchemaAdmin
         });
 
     /// <summary>
-    /// Returns JSON for <see cref="EncodeAsync"/>, with a made-up value in each field. It can break a rule of a JSON Schema, such as a pattern. An
-    /// older server returns an empty text.
+    /// Returns JSON for <see cref="EncodeAsync"/>, with a made-up value in each field. It can break a rule of a JSON Schema, such as a pattern.
     /// </summary>
     /// <param name="schemaId">The schema.</param>
     /// <param name="message">The name of a Protobuf message. Null selects the first.</param>

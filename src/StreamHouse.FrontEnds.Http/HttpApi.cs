@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using StreamHouse.Client.Administration;
 using StreamHouse.FrontEnds.Http.Auditing;
 using StreamHouse.FrontEnds.Http.Browsing;
 using StreamHouse.FrontEnds.Http.Cluster;
@@ -78,7 +79,7 @@ internal static class HttpApi
         {
             json.SerializerOptions.TypeInfoResolverChain.Insert(0, HttpJson.Default);
             InsightJson.WithNames(json.SerializerOptions).TypeInfoResolverChain.Insert(1, InsightJson.Default);
-            json.SerializerOptions.NumberHandling = ApiJson.Context.Options.NumberHandling;
+            AnswerJson.AddTo(json.SerializerOptions).NumberHandling = ApiJson.Context.Options.NumberHandling;
         });
         services.AddOpenApi("v1", o => o.AddSchemaTransformer(new ServiceDescriptions()).AddDocumentTransformer((document, _, _) =>
         {

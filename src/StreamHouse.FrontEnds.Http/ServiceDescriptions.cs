@@ -8,6 +8,7 @@ namespace StreamHouse.FrontEnds.Http;
 
 /// <summary>
 /// Puts the comments of the services' types into the OpenAPI document. ASP.NET Core does that only for this project's types and for public ones.
+/// It also corrects the schemas of enums and of the client's records.
 /// </summary>
 internal sealed class ServiceDescriptions : IOpenApiSchemaTransformer
 {
@@ -15,6 +16,17 @@ internal sealed class ServiceDescriptions : IOpenApiSchemaTransformer
 
     public Task TransformAsync(OpenApiSchema schema, OpenApiSchemaTransformerContext context, CancellationToken cancellationToken)
     {
+        if (context.JsonTypeInfo.Type.IsEnum)
+        {
+            schema.Type = JsonSchemaType.String;
+        }
+
+        // An answer leaves out null. The constructors of the client's records do not show that.
+        if (context.JsonTypeInfo is { Kind: JsonTypeInfoKind.Object } record && record.Type.Assembly == typeof(Client.NodeInfo).Assembly)
+        {
+            schema.Required = record.Properties.Where(field => !field.IsGetNullable).Select(field => field.Name).ToHashSet();
+        }
+
         // A schema with an id is shared by all properties of its type. Their descriptions go next to the reference.
         bool isShared = schema.Metadata?.TryGetValue("x-schema-id", out object? id) == true && id is string { Length: > 0 };
         if (TextOf(Find(context.JsonTypeInfo.Type)?.Element("summary")) is { } ofType)

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using StreamHouse.Cli.Shell;
 
 namespace StreamHouse.Cli.Bench;
@@ -49,7 +48,7 @@ internal static class BenchReport
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json => WriteJson(json, name, result, settings));
+            Output.Json(terminal, JsonOf(name, result, settings));
             return;
         }
         string text = string.Create(
@@ -77,51 +76,17 @@ internal static class BenchReport
     private static string Latencies(LatencySummary? latency) =>
         latency is null ? "" : string.Create(Culture, $"  p50 {latency.P50:0.00} ms  p99 {latency.P99:0.00} ms");
 
-    private static void WriteJson(Utf8JsonWriter json, string name, BenchSnapshot result, IReadOnlyList<(string Name, object? Value)> settings)
+    private static object JsonOf(string name, BenchSnapshot result, IReadOnlyList<(string Name, object? Value)> settings) => new
     {
-        json.WriteStartObject();
-        json.WriteString("bench", name);
-        json.WriteStartObject("settings");
-        foreach ((string setting, object? value) in settings)
-        {
-            switch (value)
-            {
-                case null:
-                    json.WriteNull(setting);
-                    break;
-                case bool flag:
-                    json.WriteBoolean(setting, flag);
-                    break;
-                case string text:
-                    json.WriteString(setting, text);
-                    break;
-                default:
-                    json.WriteNumber(setting, Convert.ToDouble(value, Culture));
-                    break;
-            }
-        }
-        json.WriteEndObject();
-        json.WriteNumber("records", result.Records);
-        json.WriteNumber("failed", result.Failed);
-        json.WriteNumber("bytes", result.Bytes);
-        json.WriteNumber("seconds", Math.Round(result.Elapsed.TotalSeconds, 6));
-        json.WriteNumber("recordsPerSecond", Math.Round(result.RecordsPerSecond, 1));
-        json.WriteNumber("bytesPerSecond", Math.Round(result.BytesPerSecond, 1));
-        if (result.Latency is { } latency)
-        {
-            json.WriteStartObject("latencyMs");
-            json.WriteNumber("mean", Math.Round(latency.Mean, 4));
-            json.WriteNumber("p50", Math.Round(latency.P50, 4));
-            json.WriteNumber("p95", Math.Round(latency.P95, 4));
-            json.WriteNumber("p99", Math.Round(latency.P99, 4));
-            json.WriteNumber("p999", Math.Round(latency.P999, 4));
-            json.WriteNumber("max", Math.Round(latency.Max, 4));
-            json.WriteEndObject();
-        }
-        else
-        {
-            json.WriteNull("latencyMs");
-        }
-        json.WriteEndObject();
-    }
+        Bench = name,
+        Settings = settings.ToDictionary(),
+        result.Records, result.Failed, result.Bytes,
+        Seconds = Math.Round(result.Elapsed.TotalSeconds, 6),
+        RecordsPerSecond = Math.Round(result.RecordsPerSecond, 1),
+        BytesPerSecond = Math.Round(result.BytesPerSecond, 1),
+        LatencyMs = result.Latency is { } ms ? Rounded(ms) : null,
+    };
+
+    private static LatencySummary Rounded(LatencySummary ms) => new(
+        Math.Round(ms.Mean, 4), Math.Round(ms.P50, 4), Math.Round(ms.P95, 4), Math.Round(ms.P99, 4), Math.Round(ms.P999, 4), Math.Round(ms.Max, 4));
 }

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 using StreamHouse.Client.Topics;
@@ -13,14 +12,7 @@ internal static class BalanceOutput
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, new JsonObject
-            {
-                ["on"] = plan.IsOn,
-                ["summary"] = plan.Summary,
-                ["agents"] = new JsonArray([.. loads.Agents.Select(ToJson)]),
-                ["planned"] = new JsonArray([.. plan.Planned.Select(ToJson)]),
-                ["made"] = new JsonArray([.. plan.Made.Select(ToJson)]),
-            });
+            Output.Json(terminal, JsonOutput.Join(plan, new { loads.Agents }));
             return;
         }
         if (loads.Agents.Count > 0)
@@ -52,25 +44,4 @@ internal static class BalanceOutput
     }
 
     private static string NameOf(BalanceStepKind kind) => JsonNamingPolicy.KebabCaseLower.ConvertName(kind.ToString());
-
-    private static JsonObject ToJson(AgentLoadInfo agent) => new()
-    {
-        ["agent"] = agent.Agent,
-        ["bytesPerSecond"] = agent.BytesPerSecond,
-        ["followedBytesPerSecond"] = agent.FollowedBytesPerSecond,
-        ["weightedBytesPerSecond"] = agent.WeightedBytesPerSecond,
-        ["reportedAt"] = TimeText.Format(agent.ReportedAt),
-    };
-
-    private static JsonObject ToJson(BalanceStepInfo step) => new()
-    {
-        ["action"] = NameOf(step.Kind),
-        ["topic"] = step.Partition.Topic,
-        ["partition"] = step.Partition.Partition,
-        ["from"] = step.From,
-        ["to"] = step.To,
-        ["bytesPerSecond"] = step.BytesPerSecond,
-        ["reason"] = step.Reason,
-        ["at"] = step.At is { } at ? TimeText.Format(at) : null,
-    };
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using StreamHouse.Cli.Groups;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
@@ -13,18 +12,7 @@ internal static class ClusterOutput
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json =>
-            {
-                json.WriteStartObject();
-                WriteArray(json, "agents", cluster.Agents, WriteFields);
-                json.WriteNumber("partitions", cluster.Partitions);
-                WriteArray(json, "leaderless", cluster.Leaderless, static (json, l) =>
-                {
-                    WriteFields(json, l.Partition);
-                    json.WriteString("reason", l.Reason);
-                });
-                json.WriteEndObject();
-            });
+            Output.Json(terminal, new { Agents = cluster.Agents.Select(JsonOf), cluster.Partitions, cluster.Leaderless });
             return;
         }
         WriteAgents(terminal, format, cluster.Agents);
@@ -49,17 +37,7 @@ internal static class ClusterOutput
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json =>
-            {
-                json.WriteStartArray();
-                foreach (AgentInfo agent in agents)
-                {
-                    json.WriteStartObject();
-                    WriteFields(json, agent);
-                    json.WriteEndObject();
-                }
-                json.WriteEndArray();
-            });
+            Output.Json(terminal, agents.Select(JsonOf));
             return;
         }
         Output.Table(terminal, ["NAME", "ROLE", "STATE", "ZONE", "GROUP", ">PARTITIONS", "VERSION", "ADDRESS"], agents.Select(agent => new[]
@@ -73,13 +51,7 @@ internal static class ClusterOutput
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json =>
-            {
-                json.WriteStartObject();
-                WriteFields(json, agent);
-                WriteArray(json, "led", agent.Led, WriteFields);
-                json.WriteEndObject();
-            });
+            Output.Json(terminal, JsonOutput.Join(JsonOf(agent), new { agent.Led }));
             return;
         }
         Fields fields = new Fields()
@@ -114,35 +86,14 @@ internal static class ClusterOutput
             Output.Text(terminal, $"{Text(change.Time)}  {NameOf(change.Kind),-7}  {agent.Id}  {RoleOf(agent)}  {state}\n");
             return;
         }
-        using (Utf8JsonWriter json = new(terminal.Output, Output.JsonOptions))
-        {
-            json.WriteStartObject();
-            json.WriteString("kind", NameOf(change.Kind));
-            json.WriteString("time", Text(change.Time));
-            json.WriteStartObject("agent");
-            WriteFields(json, agent);
-            json.WriteEndObject();
-            json.WriteEndObject();
-        }
-        Output.Text(terminal, "\n");
+        Output.JsonLine(terminal, new { change.Kind, change.Time, Agent = JsonOf(agent) });
     }
 
     public static void WriteMoves(Terminal terminal, OutputFormat format, IReadOnlyList<PartitionMove> moves, bool isDryRun)
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json =>
-            {
-                json.WriteStartObject();
-                json.WriteBoolean("executed", !isDryRun);
-                WriteArray(json, "moves", moves, static (json, move) =>
-                {
-                    WriteFields(json, move.Partition);
-                    json.WriteString("from", move.From);
-                    json.WriteString("to", move.To);
-                });
-                json.WriteEndObject();
-            });
+            Output.Json(terminal, new { Executed = !isDryRun, Moves = moves });
             return;
         }
         if (moves.Count == 0)
@@ -166,60 +117,17 @@ internal static class ClusterOutput
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json =>
-            {
-                json.WriteStartObject();
-                foreach (ClusterSetting setting in settings)
-                {
-                    json.WriteString(setting.Name, setting.Value);
-                }
-                json.WriteEndObject();
-            });
+            Output.Json(terminal, settings.ToDictionary(setting => setting.Name, setting => setting.Value));
             return;
         }
         Output.Table(terminal, ["SETTING", "VALUE", "MEANING"], settings.Select(s => new[] { s.Name, s.Value ?? "not set", s.Description }));
     }
 
-    private static void WriteFields(Utf8JsonWriter json, AgentInfo agent)
+    private static object JsonOf(AgentInfo agent) => new
     {
-        json.WriteString("agent", agent.Id);
-        json.WriteNumber("nodeId", agent.NodeId);
-        json.WriteString("incarnation", agent.Incarnation);
-        json.WriteString("role", RoleOf(agent));
-        json.WriteString("state", NameOf(agent.State));
-        json.WriteString("reason", agent.Reason);
-        json.WriteString("fault", agent.Fault);
-        json.WriteString("version", agent.Version);
-        json.WriteString("zone", agent.Zone);
-        json.WriteString("agentGroup", agent.AgentGroup);
-        json.WriteNumber("capacity", agent.Capacity);
-        json.WriteNumber("partitions", agent.Partitions);
-        json.WriteNumber("groupShards", agent.GroupShards);
-        json.WriteStartObject("addresses");
-        foreach ((string listener, string address) in agent.Addresses)
-        {
-            json.WriteString(listener, address);
-        }
-        json.WriteEndObject();
-    }
-
-    private static void WriteFields(Utf8JsonWriter json, TopicPartition partition)
-    {
-        json.WriteString("topic", partition.Topic);
-        json.WriteNumber("partition", partition.Partition);
-    }
-
-    private static void WriteArray<T>(Utf8JsonWriter json, string name, IReadOnlyList<T> items, Action<Utf8JsonWriter, T> writeFields)
-    {
-        json.WriteStartArray(name);
-        foreach (T item in items)
-        {
-            json.WriteStartObject();
-            writeFields(json, item);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-    }
+        Agent = agent.Id, agent.NodeId, agent.Incarnation, Role = RoleOf(agent), agent.State, agent.Reason, agent.Fault, agent.Version, agent.Zone,
+        agent.AgentGroup, agent.Capacity, agent.Partitions, agent.GroupShards, agent.Addresses,
+    };
 
     private static string NoteOf(AgentInfo agent) => $"{agent.Fault} {agent.Reason}".Trim();
 

@@ -29,20 +29,10 @@ internal sealed class MigrateOutput(Terminal terminal, OutputFormat format, bool
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json =>
+            Output.Json(terminal, new
             {
-                json.WriteStartObject();
-                json.WriteBoolean("dryRun", isDryRun);
-                json.WriteBoolean("wasComplete", report.WasComplete);
-                json.WriteString("clusterId", report.ClusterId);
-                json.WriteNumber("topics", report.Topics);
-                json.WriteNumber("localTopics", report.LocalTopics);
-                json.WriteNumber("groups", report.Groups);
-                json.WriteNumber("rows", report.Rows);
-                json.WriteNumber("objects", report.Objects);
-                json.WriteNumber("objectsFound", report.ObjectsFound);
-                json.WriteNumber("bytes", report.Bytes);
-                json.WriteEndObject();
+                DryRun = isDryRun, report.WasComplete, report.ClusterId, report.Topics, report.LocalTopics, report.Groups, report.Rows,
+                report.Objects, report.ObjectsFound, report.Bytes,
             });
             return;
         }
@@ -64,13 +54,7 @@ internal sealed class MigrateOutput(Terminal terminal, OutputFormat format, bool
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json =>
-            {
-                json.WriteStartObject();
-                json.WriteBoolean("dryRun", isDryRun);
-                json.WriteBoolean("wasMigrated", wasMigrated);
-                json.WriteEndObject();
-            });
+            Output.Json(terminal, new { DryRun = isDryRun, WasMigrated = wasMigrated });
             return;
         }
         Output.Text(

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 using StreamHouse.Client.Topics;
@@ -68,29 +67,9 @@ internal sealed class PartitionOutput(Terminal terminal, OutputFormat format, Lo
 
     private PartitionLoadInfo? LoadOf(PartitionAssignment assignment) => _loads.GetValueOrDefault(assignment.Partition);
 
-    private void WriteJson(List<PartitionAssignment> assignments) => Output.Json(terminal, json =>
-    {
-        json.WriteStartArray();
-        assignments.ForEach(assignment => ToJson(assignment, LoadOf(assignment)).WriteTo(json));
-        json.WriteEndArray();
-    });
+    private void WriteJson(List<PartitionAssignment> assignments) =>
+        Output.Json(terminal, assignments.Select(assignment => JsonOutput.Join(assignment, JsonOf(LoadOf(assignment)))));
 
-    private static JsonObject ToJson(PartitionAssignment assignment, PartitionLoadInfo? load) => new()
-    {
-        ["topic"] = assignment.Partition.Topic,
-        ["partition"] = assignment.Partition.Partition,
-        ["state"] = NameOf(assignment.State),
-        ["leader"] = assignment.Leader,
-        ["leaderEpoch"] = assignment.LeaderEpoch,
-        ["target"] = assignment.Target,
-        ["pinnedTo"] = assignment.PinnedTo,
-        ["balancedTo"] = assignment.BalancedTo,
-        ["since"] = TimeText.Format(assignment.Since),
-        ["mayBeOlder"] = assignment.MayBeOlder,
-        ["reason"] = assignment.Reason,
-        ["bytesPerSecond"] = load?.BytesPerSecond,
-        ["hot"] = load is { IsHot: true },
-        ["hotSince"] = load?.HotSince is { } since ? TimeText.Format(since) : null,
-        ["largestKeyShare"] = load?.LargestKeyShare,
-    };
+    private static object JsonOf(PartitionLoadInfo? load) =>
+        new { load?.BytesPerSecond, Hot = load is { IsHot: true }, load?.HotSince, load?.LargestKeyShare };
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
 using StreamHouse.Cli.Shell;
@@ -113,7 +114,7 @@ internal sealed class JsonFormatter : RecordFormatter
         if (_json is null)
         {
             // Skip validation: WriteBytes has already checked the strings.
-            _json = new Utf8JsonWriter(output, Output.JsonOptions with { SkipValidation = true });
+            _json = new Utf8JsonWriter(output, new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true });
         }
         else
         {

@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Text.Json;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
+using StreamHouse.Client.Administration;
 
 namespace StreamHouse.Cli.Cost;
 
@@ -28,7 +30,8 @@ internal static class CostCommand
             CostInfo cost = await client.Admin.GetCostAsync(parse.GetValue(hours), ct);
             if (parse.GetValue(output) == OutputFormat.Json)
             {
-                WriteJson(terminal, cost);
+                // The period has its times with an offset, as over HTTP.
+                Output.Json(terminal, JsonSerializer.SerializeToNode(cost, AnswerJson.NewOptions()));
             }
             else
             {
@@ -59,33 +62,4 @@ internal static class CostCommand
     private static string Count(double requests) => requests.ToString("N1", CultureInfo.InvariantCulture);
 
     private static string Money(double amount) => amount.ToString("N2", CultureInfo.InvariantCulture);
-
-    private static void WriteJson(Terminal terminal, CostInfo cost) => Output.Json(terminal, json =>
-    {
-        json.WriteStartObject();
-        json.WriteString("from", cost.From);
-        json.WriteString("to", cost.To);
-        json.WriteString("currency", cost.Currency);
-        json.WriteStartArray("topics");
-        foreach (TopicCostInfo topic in cost.Topics)
-        {
-            json.WriteStartObject();
-            json.WriteString("topic", topic.Topic);
-            json.WriteNumber("puts", topic.Puts);
-            json.WriteNumber("gets", topic.Gets);
-            json.WriteNumber("storedBytes", topic.StoredBytes);
-            json.WriteNumber("crossZoneBytes", topic.CrossZoneBytes);
-            json.WriteStartObject("monthly");
-            json.WriteNumber("puts", topic.Monthly.Puts);
-            json.WriteNumber("gets", topic.Monthly.Gets);
-            json.WriteNumber("storage", topic.Monthly.Storage);
-            json.WriteNumber("crossZone", topic.Monthly.CrossZone);
-            json.WriteNumber("total", topic.Monthly.Total);
-            json.WriteEndObject();
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-        json.WriteNumber("monthlyTotal", cost.MonthlyTotal);
-        json.WriteEndObject();
-    });
 }

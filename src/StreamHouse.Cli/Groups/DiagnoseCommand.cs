@@ -84,29 +84,11 @@ internal static class DiagnoseCommand
         }
     }
 
-    private static void WriteJson(Terminal terminal, GroupDiagnosis diagnosis) => Output.Json(terminal, json =>
+    private static void WriteJson(Terminal terminal, GroupDiagnosis diagnosis) => Output.Json(terminal, new
     {
-        json.WriteStartObject();
-        json.WriteStartArray("partitions");
-        foreach (PartitionTrend trend in diagnosis.Partitions)
-        {
-            json.WriteStartObject();
-            json.WriteString("topic", trend.Now.Partition.Topic);
-            json.WriteNumber("partition", trend.Now.Partition.Partition);
-            json.WriteNumber("lag", trend.Now.Lag);
-            json.WriteNumber("recordsWritten", trend.Written);
-            json.WriteNumber("recordsCommitted", trend.Committed);
-            json.WriteString("member", trend.Now.Owner?.MemberId);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-        json.WriteStartArray("findings");
-        foreach (string finding in diagnosis.Findings)
-        {
-            json.WriteStringValue(finding);
-        }
-        json.WriteEndArray();
-        json.WriteEndObject();
+        Partitions = diagnosis.Partitions.Select(
+            p => new { p.Now.Partition, p.Now.Lag, RecordsWritten = p.Written, RecordsCommitted = p.Committed, Member = p.Now.Owner?.MemberId }),
+        diagnosis.Findings,
     });
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);

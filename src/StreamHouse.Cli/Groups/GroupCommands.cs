@@ -126,13 +126,7 @@ internal static class GroupCommands
             await client.Admin.AllowUnorderedSplitsAsync(parse.GetValue(name)!, isAllowed, ct);
             if (parse.GetValue(output) == OutputFormat.Json)
             {
-                Output.Json(terminal, json =>
-                {
-                    json.WriteStartObject();
-                    json.WriteString("group", parse.GetValue(name));
-                    json.WriteBoolean("allowsUnordered", isAllowed);
-                    json.WriteEndObject();
-                });
+                Output.Json(terminal, new { Group = parse.GetValue(name), AllowsUnordered = isAllowed });
             }
             else
             {

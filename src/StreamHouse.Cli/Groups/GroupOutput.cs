@@ -16,12 +16,7 @@ internal static class GroupOutput
     {
         if (format == OutputFormat.Json)
         {
-            WriteArray(terminal, groups, static (json, group) =>
-            {
-                json.WriteString("group", group.Group);
-                json.WriteString("state", NameOf(group.State));
-                json.WriteString("protocolType", group.ProtocolType);
-            });
+            Output.Json(terminal, groups);
             return;
         }
         if (groups.Count == 0)
@@ -36,7 +31,7 @@ internal static class GroupOutput
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json => WriteJson(json, group));
+            Output.Json(terminal, JsonOf(group));
             return;
         }
         string assigner = group is { ServerAssigns: true, Members.Count: > 0 } ? ", on the server" : "";
@@ -66,7 +61,7 @@ internal static class GroupOutput
     {
         if (format == OutputFormat.Json)
         {
-            WriteArray(terminal, rows, WriteFields);
+            Output.Json(terminal, rows.Select(JsonOf));
             return;
         }
         Output.Table(
@@ -80,50 +75,19 @@ internal static class GroupOutput
             .Append(["total", "", "", "", Text(rows.Sum(row => row.Lag)), ""]));
     }
 
-    public static void WriteFields(Utf8JsonWriter json, PartitionLag row)
-    {
-        json.WriteString("topic", row.Partition.Topic);
-        json.WriteNumber("partition", row.Partition.Partition);
-        WriteOffset(json, "committed", row.Committed);
-        json.WriteNumber("earliest", row.Earliest);
-        json.WriteNumber("latest", row.Latest);
-        json.WriteNumber("lag", row.Lag);
-        json.WriteString("member", row.Owner?.MemberId);
-    }
+    public static object JsonOf(PartitionLag row) =>
+        new { row.Partition, row.Committed, row.Earliest, row.Latest, row.Lag, Member = row.Owner?.MemberId };
 
     public static void WriteReset(Terminal terminal, OutputFormat format, GroupReset plan, bool isDone)
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json =>
+            Output.Json(terminal, new
             {
-                json.WriteStartObject();
-                json.WriteString("group", plan.Group);
-                json.WriteBoolean("executed", isDone);
-                json.WriteStartArray("partitions");
-                foreach (OffsetChange move in plan.Moves)
-                {
-                    json.WriteStartObject();
-                    json.WriteString("topic", move.Partition.Topic);
-                    json.WriteNumber("partition", move.Partition.Partition);
-                    WriteOffset(json, "committed", move.From);
-                    json.WriteNumber("newOffset", move.To);
-                    json.WriteNumber("lag", move.Lag);
-                    json.WriteString("note", move.Note);
-                    json.WriteEndObject();
-                }
-                json.WriteEndArray();
-                json.WriteStartArray("left");
-                foreach (TopicPartition left in plan.Unchanged)
-                {
-                    json.WriteStartObject();
-                    json.WriteString("topic", left.Topic);
-                    json.WriteNumber("partition", left.Partition);
-                    json.WriteString("reason", UnchangedReason);
-                    json.WriteEndObject();
-                }
-                json.WriteEndArray();
-                json.WriteEndObject();
+                plan.Group,
+                Executed = isDone,
+                Partitions = plan.Moves.Select(move => new { move.Partition, Committed = move.From, NewOffset = move.To, move.Lag, move.Note }),
+                Left = plan.Unchanged.Select(partition => new { Partition = partition, Reason = UnchangedReason }),
             });
             return;
         }
@@ -134,74 +98,13 @@ internal static class GroupOutput
         }));
     }
 
-    private static void WriteJson(Utf8JsonWriter json, ConsumerGroupDetails group)
+    private static object JsonOf(ConsumerGroupDetails group) => new
     {
-        json.WriteStartObject();
-        json.WriteString("group", group.Group);
-        json.WriteString("state", NameOf(group.State));
-        json.WriteString("protocolType", group.ProtocolType);
-        json.WriteString("protocol", group.Protocol);
-        json.WriteNumber("generation", group.Generation);
-        json.WriteString("leader", group.LeaderId);
-        json.WriteBoolean("serverAssigns", group.ServerAssigns);
-        json.WriteStartArray("members");
-        foreach (ConsumerGroupMember member in group.Members)
-        {
-            json.WriteStartObject();
-            json.WriteString("member", member.MemberId);
-            json.WriteString("instance", member.InstanceId);
-            json.WriteString("client", member.ClientId);
-            json.WriteString("host", member.ClientHost);
-            json.WriteStartArray("partitions");
-            foreach (TopicPartition partition in member.Assigned)
-            {
-                json.WriteStartObject();
-                json.WriteString("topic", partition.Topic);
-                json.WriteNumber("partition", partition.Partition);
-                json.WriteEndObject();
-            }
-            json.WriteEndArray();
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-        json.WriteStartArray("waiting");
-        foreach (WaitingPartitionInfo child in group.Waiting)
-        {
-            json.WriteStartObject();
-            json.WriteString("topic", child.Partition.Topic);
-            json.WriteNumber("partition", child.Partition.Partition);
-            json.WriteNumber("parent", child.Parent);
-            WriteOffset(json, "splitOffset", child.SplitOffset);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-        json.WriteEndObject();
-    }
-
-    private static void WriteArray<T>(Terminal terminal, IReadOnlyList<T> items, Action<Utf8JsonWriter, T> writeFields) =>
-        Output.Json(terminal, json =>
-    {
-        json.WriteStartArray();
-        foreach (T item in items)
-        {
-            json.WriteStartObject();
-            writeFields(json, item);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-    });
-
-    private static void WriteOffset(Utf8JsonWriter json, string name, long? offset)
-    {
-        if (offset is { } at)
-        {
-            json.WriteNumber(name, at);
-        }
-        else
-        {
-            json.WriteNull(name);
-        }
-    }
+        group.Group, group.State, group.ProtocolType, group.Protocol, group.Generation, Leader = group.LeaderId, group.ServerAssigns,
+        Members = group.Members.Select(
+            m => new { Member = m.MemberId, Instance = m.InstanceId, Client = m.ClientId, Host = m.ClientHost, Partitions = m.Assigned }),
+        group.Waiting,
+    };
 
     /// <summary>Formats partitions like <c>orders:0,1 audit:2</c>.</summary>
     public static string Summary(IReadOnlyList<TopicPartition> partitions) => partitions.Count == 0
@@ -209,16 +112,7 @@ internal static class GroupOutput
         : string.Join(' ', partitions.GroupBy(partition => partition.Topic)
             .Select(topic => $"{topic.Key}:{string.Join(',', topic.Select(p => Text(p.Partition)))}"));
 
-    private static string NameOf(ConsumerGroupState state) => state switch
-    {
-        ConsumerGroupState.Empty => "empty",
-        ConsumerGroupState.PreparingRebalance => "preparing-rebalance",
-        ConsumerGroupState.CompletingRebalance => "completing-rebalance",
-        ConsumerGroupState.Stable => "stable",
-        ConsumerGroupState.Assigning => "assigning",
-        ConsumerGroupState.Reconciling => "reconciling",
-        _ => "unknown",
-    };
+    private static string NameOf(ConsumerGroupState state) => JsonNamingPolicy.KebabCaseLower.ConvertName($"{state}");
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 }

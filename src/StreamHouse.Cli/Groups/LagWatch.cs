@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 
@@ -57,7 +56,8 @@ internal sealed class LagWatch(Terminal terminal, OutputFormat format)
         string time = TimeText.Format(terminal.Clock.GetUtcNow().ToUnixTimeMilliseconds());
         if (format == OutputFormat.Json)
         {
-            WriteLine(time, lag, perSecond, rows);
+            double change = Math.Round(perSecond ?? 0, 1);
+            Output.JsonLine(terminal, new { Time = time, Lag = lag, ChangePerSecond = change, Partitions = rows.Select(GroupOutput.JsonOf) });
         }
         else
         {
@@ -66,26 +66,5 @@ internal sealed class LagWatch(Terminal terminal, OutputFormat format)
             GroupOutput.WriteLag(terminal, format, rows);
         }
         _before = (now, lag);
-    }
-
-    private void WriteLine(string time, long lag, double? perSecond, List<PartitionLag> rows)
-    {
-        using (Utf8JsonWriter json = new(terminal.Output, Output.JsonOptions))
-        {
-            json.WriteStartObject();
-            json.WriteString("time", time);
-            json.WriteNumber("lag", lag);
-            json.WriteNumber("changePerSecond", Math.Round(perSecond ?? 0, 1));
-            json.WriteStartArray("partitions");
-            foreach (PartitionLag row in rows)
-            {
-                json.WriteStartObject();
-                GroupOutput.WriteFields(json, row);
-                json.WriteEndObject();
-            }
-            json.WriteEndArray();
-            json.WriteEndObject();
-        }
-        Output.Text(terminal, "\n");
     }
 }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using StreamHouse.Cli.Recovery;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
@@ -36,9 +35,7 @@ internal sealed class DeleteMirrorCommand(GlobalOptions globals, Terminal termin
             foreach (MirrorPatternInfo pattern in patterns)
             {
                 await client.Mirrors.DeletePatternAsync(pattern.Pattern, pattern.Link, ct);
-                results.Add(new MirrorResult(
-                    new JsonObject { ["pattern"] = pattern.Pattern, ["link"] = pattern.Link },
-                    $"Deleted pattern {pattern.Pattern} of {pattern.Link}."));
+                results.Add(new MirrorResult(new { pattern.Pattern, pattern.Link }, $"Deleted pattern {pattern.Pattern} of {pattern.Link}."));
             }
             foreach (string topic in mirrors.Select(mirror => mirror.Topic))
             {
@@ -53,7 +50,7 @@ internal sealed class DeleteMirrorCommand(GlobalOptions globals, Terminal termin
         return command;
     }
 
-    private static JsonObject JsonOf(string topic, bool isTopicDeleted) => new() { ["topic"] = topic, ["topicDeleted"] = isTopicDeleted };
+    private static object JsonOf(string topic, bool isTopicDeleted) => new { Topic = topic, TopicDeleted = isTopicDeleted };
 
     private static MirrorResult ResultOf(string topic, bool isTopicDeleted) => new(
         JsonOf(topic, isTopicDeleted),

@@ -41,7 +41,7 @@ internal static class MirrorCommands
             MirrorsInfo found = await (name is null ? client.Mirrors.ListAsync(ct) : client.Mirrors.DescribeAsync(name, ct));
             if (parse.GetValue(output) == OutputFormat.Json)
             {
-                Output.Json(terminal, MirrorJson.Of(found));
+                Output.Json(terminal, found);
             }
             else if (name is null)
             {
@@ -58,14 +58,14 @@ internal static class MirrorCommands
 
     private static HelpfulCommand Pause(GlobalOptions globals, Terminal terminal) => WithChange(
         new("pause", "Stops copying records, settings and group offsets", "streamctl mirror pause orders", "streamctl mirror pause --pattern '.*'"),
-        globals, terminal, async (mirrors, topic, _, ct) => MirrorResult.Of(await mirrors.PauseAsync(topic, ct), $"Paused mirror {topic}."));
+        globals, terminal, async (mirrors, topic, _, ct) => new MirrorResult(await mirrors.PauseAsync(topic, ct), $"Paused mirror {topic}."));
 
     private static HelpfulCommand Resume(GlobalOptions globals, Terminal terminal) => WithChange(
         new("resume", "Ends a pause, and lets failed partitions try again", "streamctl mirror resume orders"),
         globals, terminal, async (mirrors, topic, _, ct) =>
         {
             MirrorInfo mirror = await mirrors.ResumeAsync(topic, ct);
-            return MirrorResult.Of(mirror, mirror.State is MirroringState.Behind or MirroringState.Diverged
+            return new MirrorResult(mirror, mirror.State is MirroringState.Behind or MirroringState.Diverged
                 ? $"Resumed mirror {topic}. If it stays {mirror.State.ToString().ToLowerInvariant()}, run 'streamctl mirror reset {topic}'."
                 : $"Resumed mirror {topic}.");
         });
@@ -83,7 +83,7 @@ internal static class MirrorCommands
         return WithChange(command, globals, terminal, async (mirrors, topic, parse, ct) =>
         {
             MirrorInfo mirror = await mirrors.LimitAsync(topic, parse.GetValue(rate), ct);
-            return MirrorResult.Of(
+            return new MirrorResult(
                 mirror, mirror.BytesPerSecond == 0 ? $"Mirror {topic} has no limit." : $"Limited mirror {topic} to {MirrorOutput.LimitOf(mirror)}.");
         });
     }
@@ -95,7 +95,7 @@ internal static class MirrorCommands
             MirrorRestartInfo reset = await mirrors.ResetAsync(topic, ct);
             MirrorOutput.WriteWarnings(terminal, reset.Mirror);
             string kept = reset.Branch is null ? "" : $" The topic {reset.Branch} keeps the former copy.";
-            return new MirrorResult(MirrorJson.Of(reset), $"Mirror {topic} copies its source again.{kept}");
+            return new MirrorResult(reset, $"Mirror {topic} copies its source again.{kept}");
         });
 
     private static HelpfulCommand WithChange(

@@ -1,21 +1,17 @@
-using System.Text.Json.Nodes;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 
 namespace StreamHouse.Cli.Mirrors;
 
 /// <summary>The result of a change to one mirror, for scripts and for people.</summary>
-internal sealed record MirrorResult(JsonObject Json, string Line)
-{
-    public static MirrorResult Of(MirrorInfo mirror, string line) => new(MirrorJson.Of(mirror), line);
-}
+internal sealed record MirrorResult(object Json, string Line);
 
 /// <summary>Writes the results of a command that changes mirrors. With a pattern, one mirror's failure does not stop the others.</summary>
 /// <param name="verb">The command's name.</param>
 /// <param name="isPattern">Whether a pattern has chosen the mirrors. The JSON is then an array.</param>
 internal sealed class MirrorResults(Terminal terminal, string verb, OutputFormat format, bool isPattern)
 {
-    private readonly List<JsonObject> _documents = [];
+    private readonly List<object> _documents = [];
     private int _exitCode = ExitCode.Success;
     private bool _isUnreachable;
 
@@ -62,7 +58,7 @@ internal sealed class MirrorResults(Terminal terminal, string verb, OutputFormat
     {
         if (!IsPlain)
         {
-            Output.Json(terminal, isPattern ? new JsonArray([.. _documents]) : _documents.Single());
+            Output.Json(terminal, isPattern ? _documents : _documents.Single());
         }
         return _exitCode;
     }

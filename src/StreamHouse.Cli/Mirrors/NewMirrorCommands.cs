@@ -65,7 +65,7 @@ internal sealed class NewMirrorCommands(GlobalOptions globals, Terminal terminal
             {
                 // A pattern also returns the matching mirrors that existed before.
                 string subject = text is null ? $"Created mirror {mirror.Topic} of" : $"Mirror {mirror.Topic} follows";
-                results.Add(MirrorResult.Of(
+                results.Add(new MirrorResult(
                     mirror, $"{subject} {mirror.Source} at {mirror.Link}, with {Plural.Of(mirror.PartitionCount, "partition")}."));
             }
             if (text is not null)
@@ -93,7 +93,7 @@ internal sealed class NewMirrorCommands(GlobalOptions globals, Terminal terminal
             MirrorRestartInfo back = await client.Mirrors.FailBackAsync(topic, parse.GetValue(_link)!, OptionsOf(parse, parse.GetValue(source)), ct);
             string origin = $"{back.Mirror.Source} at {back.Mirror.Link}";
             MirrorResults results = new(terminal, "failback", parse.GetValue(_output), isPattern: false);
-            results.Add(new MirrorResult(MirrorJson.Of(back), back.Branch is null
+            results.Add(new MirrorResult(back, back.Branch is null
                 ? $"Topic {topic} has become a mirror of {origin} in place."
                 : $"Topic {topic} is a new mirror of {origin}, and copies everything. "
                     + $"The branch {back.Branch} keeps the former records, with {Plural.Of(back.StrayOffsets, "stray offset")}."));

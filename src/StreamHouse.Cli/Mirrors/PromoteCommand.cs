@@ -43,7 +43,7 @@ internal sealed class PromoteCommand(GlobalOptions globals, Terminal terminal)
     {
         foreach (string topic in topics)
         {
-            await results.TryAsync(topic, async () => results.Add(MirrorResult.Of(
+            await results.TryAsync(topic, async () => results.Add(new MirrorResult(
                 await mirrors.CancelPromotionAsync(topic, ct),
                 $"Cancelled the promotion of {topic}. If it has sealed the source, the servers remove that seal.")));
         }
@@ -121,7 +121,7 @@ internal sealed class PromoteCommand(GlobalOptions globals, Terminal terminal)
     private void Write(MirrorInfo mirror, MirrorResults results)
     {
         string how = mirror.IsForced ? "by force" : mirror.Warnings.Count > 0 ? "with warnings" : "without loss";
-        results.Add(MirrorResult.Of(mirror, $"Promoted {mirror.Topic} {how}. Producers can write to it."));
+        results.Add(new MirrorResult(mirror, $"Promoted {mirror.Topic} {how}. Producers can write to it."));
         MirrorOutput.WriteWarnings(terminal, mirror);
         if (mirror.IsForced && results.IsPlain)
         {

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text;
-using System.Text.Json;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Cli.Shell;
 
@@ -27,17 +26,10 @@ internal sealed class WalWriter(Terminal terminal, OutputFormat format, bool isD
         {
             if (format == OutputFormat.Json)
             {
-                Json(json =>
+                Json(new
                 {
-                    json.WriteString("type", "file");
-                    json.WriteString("name", file.Name);
-                    json.WriteNumber("sequence", file.Sequence);
-                    json.WriteString("nodeLogId", file.NodeLogId);
-                    json.WriteString("clusterId", file.ClusterId);
-                    json.WriteNumber("startPosition", file.StartPosition);
-                    json.WriteNumber("bytes", file.Bytes);
-                    json.WriteNumber("cutPosition", file.CutPosition);
-                    json.WriteBoolean("isVoid", file.IsVoid);
+                    Type = "file", file.Name, file.Sequence, file.NodeLogId, file.ClusterId, file.StartPosition, file.Bytes, file.CutPosition,
+                    file.IsVoid,
                 });
                 continue;
             }
@@ -80,18 +72,10 @@ internal sealed class WalWriter(Terminal terminal, OutputFormat format, bool isD
         string verdict = (log.Verdict ?? NodeLogVerdict.Corrupt).ToString().ToLowerInvariant();
         if (format == OutputFormat.Json)
         {
-            Json(json =>
+            Json(new
             {
-                json.WriteString("type", "end");
-                json.WriteString("verdict", HasMalformed ? "corrupt" : verdict);
-                json.WriteString("explanation", log.Explanation);
-                json.WriteNumber("files", log.Files.Count);
-                json.WriteNumber("frames", _frames);
-                json.WriteNumber("batches", _batches);
-                json.WriteNumber("records", _records);
-                json.WriteNumber("groups", _groups.Count);
-                json.WriteNumber("endPosition", log.EndPosition);
-                json.WriteNumber("provenPosition", log.ProvenPosition);
+                Type = "end", Verdict = HasMalformed ? "corrupt" : verdict, log.Explanation, Files = log.Files.Count, Frames = _frames,
+                Batches = _batches, Records = _records, Groups = _groups.Count, log.EndPosition, log.ProvenPosition,
             });
         }
         else
@@ -111,15 +95,9 @@ internal sealed class WalWriter(Terminal terminal, OutputFormat format, bool isD
     {
         if (format == OutputFormat.Json)
         {
-            Json(json =>
+            Json(new
             {
-                json.WriteString("type", "frame");
-                json.WriteString("file", frame.File);
-                json.WriteNumber("fileOffset", frame.Offset);
-                json.WriteNumber("position", frame.Position);
-                json.WriteNumber("durablePosition", frame.DurablePosition);
-                json.WriteNumber("bytes", frame.Bytes);
-                json.WriteBoolean("isWellFormed", frame.IsWellFormed);
+                Type = "frame", frame.File, FileOffset = frame.Offset, frame.Position, frame.DurablePosition, frame.Bytes, frame.IsWellFormed,
             });
             return;
         }
@@ -132,20 +110,9 @@ internal sealed class WalWriter(Terminal terminal, OutputFormat format, bool isD
         bool isBatch = record.Type == NodeLogRecordType.Entries;
         if (format == OutputFormat.Json)
         {
-            Json(json =>
-            {
-                json.WriteString("type", isBatch ? "entries" : "trim");
-                json.WriteNumber("position", frame.Position);
-                json.WriteNumber("group", record.Group);
-                json.WriteNumber("offset", record.Offset);
-                if (isBatch)
-                {
-                    json.WriteNumber("epoch", record.Epoch);
-                    json.WriteNumber("index", record.Index);
-                    json.WriteNumber("count", record.Count);
-                    json.WriteNumber("batchBytes", record.BatchBytes);
-                }
-            });
+            Json(JsonOutput.Join(
+                new { Type = isBatch ? "entries" : "trim", frame.Position, record.Group, record.Offset },
+                isBatch ? new { record.Epoch, record.Index, record.Count, record.BatchBytes } : null));
             return;
         }
         Line(isBatch
@@ -154,16 +121,7 @@ internal sealed class WalWriter(Terminal terminal, OutputFormat format, bool isD
             : $"  group {record.Group}: in the object store up to offset {record.Offset}");
     }
 
-    private void Json(Action<Utf8JsonWriter> fields)
-    {
-        using (Utf8JsonWriter json = new(_buffer, Output.JsonOptions))
-        {
-            json.WriteStartObject();
-            fields(json);
-            json.WriteEndObject();
-        }
-        _buffer.Write("\n"u8);
-    }
+    private void Json(object line) => _buffer.Write(JsonOutput.Line(line));
 
     private void Line(string text)
     {

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 using StreamHouse.PlainText;
@@ -53,7 +52,7 @@ internal static class CheckCommand
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json => Write(json, check));
+            Output.Json(terminal, check);
             return;
         }
         string verdict = check.MayWipe ? "may stop, or be wiped, now."
@@ -61,25 +60,5 @@ internal static class CheckCommand
             : "must not stop now.";
         IEnumerable<string> lines = check.Obstacles.Select(o => $"  {o.Kind}: {o.Detail}").Prepend($"{check.Name} {verdict}");
         Output.Text(terminal, string.Concat(lines.Select(line => $"{ForeignText.Printable(line)}\n")));
-    }
-
-    private static void Write(Utf8JsonWriter json, NodeCheck check)
-    {
-        json.WriteStartObject();
-        json.WriteString("name", check.Name);
-        json.WriteBoolean("mayStop", check.MayStop);
-        json.WriteBoolean("mayWipe", check.MayWipe);
-        json.WriteStartArray("obstacles");
-        foreach (NodeCheckObstacle obstacle in check.Obstacles)
-        {
-            json.WriteStartObject();
-            json.WriteString("kind", obstacle.Kind);
-            json.WriteString("detail", obstacle.Detail);
-            json.WriteBoolean("blocksStop", obstacle.BlocksStop);
-            json.WriteBoolean("waitHelps", obstacle.WaitHelps);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-        json.WriteEndObject();
     }
 }

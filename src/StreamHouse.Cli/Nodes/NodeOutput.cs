@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 using StreamHouse.PlainText;
@@ -16,7 +15,7 @@ internal static class NodeOutput
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json => Write(json, cluster));
+            Output.Json(terminal, cluster);
             return;
         }
         Output.Table(terminal, Columns, cluster.Nodes.Select(node => RowOf(cluster, node)));
@@ -27,7 +26,7 @@ internal static class NodeOutput
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json => Write(json, outcome.Node));
+            Output.Json(terminal, outcome.Node);
             return;
         }
         Output.Text(terminal, $"{ForeignText.Printable(outcome.Text)}\n");
@@ -73,52 +72,6 @@ internal static class NodeOutput
                 yield return $"{node.Name}: {node.Progress}";
             }
         }
-    }
-
-    private static void Write(Utf8JsonWriter json, NodesInfo cluster)
-    {
-        json.WriteStartObject();
-        json.WriteString("leader", cluster.Leader);
-        json.WriteNumber("term", cluster.Term);
-        json.WriteNumber("votersWanted", cluster.VotersWanted);
-        json.WriteNumber("copiesWanted", cluster.CopiesWanted);
-        json.WriteNumber("objects", cluster.Objects);
-        json.WriteNumber("missingCopies", cluster.MissingCopies);
-        json.WriteNumber("lostObjects", cluster.LostObjects);
-        json.WriteStartArray("nodes");
-        foreach (NodeInfo node in cluster.Nodes)
-        {
-            Write(json, node);
-        }
-        json.WriteEndArray();
-        json.WriteEndObject();
-    }
-
-    private static void Write(Utf8JsonWriter json, NodeInfo node)
-    {
-        json.WriteStartObject();
-        json.WriteNumber("id", node.Id);
-        json.WriteString("name", node.Name);
-        json.WriteString("address", node.Address);
-        json.WriteString("state", NameOf(node.State));
-        json.WriteString("seat", NameOf(node.Seat));
-        json.WriteBoolean("live", node.IsLive);
-        json.WriteString("zone", node.Zone);
-        json.WriteString("version", node.Version);
-        json.WriteNumber("entriesBehind", node.EntriesBehind);
-        json.WriteNumber("copies", node.Copies);
-        json.WriteNumber("copyBytes", node.CopyBytes);
-        if (node.FreeBytes is { } free)
-        {
-            json.WriteNumber("freeBytes", free);
-        }
-        else
-        {
-            json.WriteNull("freeBytes");
-        }
-        json.WriteBoolean("full", node.IsFull);
-        json.WriteString("progress", node.Progress);
-        json.WriteEndObject();
     }
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);

@@ -103,24 +103,8 @@ internal static class OffsetsCommand
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json =>
-            {
-                json.WriteStartArray();
-                foreach (PartitionOffsets row in rows)
-                {
-                    json.WriteStartObject();
-                    json.WriteString("topic", topic);
-                    json.WriteNumber("partition", row.Partition);
-                    json.WriteNumber("earliest", row.First);
-                    json.WriteNumber("latest", row.Next);
-                    if (hasTime)
-                    {
-                        json.WriteNumber("atTime", row.AtTime);
-                    }
-                    json.WriteEndObject();
-                }
-                json.WriteEndArray();
-            });
+            Output.Json(terminal, rows.Select(row => JsonOutput.Join(
+                new { Topic = topic, row.Partition, Earliest = row.First, Latest = row.Next }, hasTime ? new { row.AtTime } : null)));
             return;
         }
         string[] columns = [">PARTITION", ">EARLIEST", ">LATEST", ">OFFSETS", .. hasTime ? new[] { ">AT TIME" } : []];
@@ -135,23 +119,16 @@ internal static class OffsetsCommand
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json =>
+            Output.Json(terminal, rows.Select(row => new
             {
-                json.WriteStartArray();
-                foreach ((GroupOffset committed, long next) in rows)
-                {
-                    json.WriteStartObject();
-                    json.WriteString("topic", committed.Topic);
-                    json.WriteNumber("partition", committed.Partition);
-                    json.WriteNumber("committed", committed.Offset);
-                    json.WriteNumber("latest", next);
-                    json.WriteNumber("lag", Math.Max(0, next - committed.Offset));
-                    json.WriteString("metadata", committed.Metadata);
-                    json.WriteString("committedAt", TimeText.Format(committed.CommittedMs));
-                    json.WriteEndObject();
-                }
-                json.WriteEndArray();
-            });
+                row.Committed.Topic,
+                row.Committed.Partition,
+                Committed = row.Committed.Offset,
+                Latest = row.Next,
+                Lag = Math.Max(0, row.Next - row.Committed.Offset),
+                row.Committed.Metadata,
+                CommittedAt = TimeText.Format(row.Committed.CommittedMs),
+            }));
             return;
         }
         Output.Table(terminal, ["TOPIC", ">PARTITION", ">COMMITTED", ">LATEST", ">LAG", "COMMITTED AT"], rows.Select(row => new[]

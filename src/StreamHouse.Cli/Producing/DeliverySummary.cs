@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Cli.Topics;
 using StreamHouse.Client;
@@ -66,7 +65,8 @@ internal sealed class DeliverySummary
             string durability = _durability is { } reached ? TopicOutput.NameOf(reached) : "";
             if (format == OutputFormat.Json)
             {
-                Output.Json(terminal, json => WriteJson(json, topic, records, durability));
+                var partitions = _partitions.Select(p => new { Partition = p.Key, p.Value.Records, p.Value.FirstOffset, p.Value.LastOffset });
+                Output.Json(terminal, new { Topic = topic, Records = records, Failed = _failed, Durability = durability, Partitions = partitions });
                 return;
             }
             Output.Text(terminal, string.Create(
@@ -80,27 +80,6 @@ internal sealed class DeliverySummary
                 Output.Text(terminal, string.Create(CultureInfo.InvariantCulture, $"  partition {partition}: {sum.Records} {offsets}\n"));
             }
         }
-    }
-
-    private void WriteJson(Utf8JsonWriter json, string topic, long records, string durability)
-    {
-        json.WriteStartObject();
-        json.WriteString("topic", topic);
-        json.WriteNumber("records", records);
-        json.WriteNumber("failed", _failed);
-        json.WriteString("durability", durability);
-        json.WriteStartArray("partitions");
-        foreach ((int partition, Delivered sum) in _partitions)
-        {
-            json.WriteStartObject();
-            json.WriteNumber("partition", partition);
-            json.WriteNumber("records", sum.Records);
-            json.WriteNumber("firstOffset", sum.FirstOffset);
-            json.WriteNumber("lastOffset", sum.LastOffset);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-        json.WriteEndObject();
     }
 
     private readonly record struct Delivered(long Records, long FirstOffset, long LastOffset);

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Text.Json.Nodes;
 using StreamHouse.Cli.Consuming;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
@@ -11,14 +10,13 @@ namespace StreamHouse.Cli.Queues;
 /// <summary>Prints queues and their records. The JSON of a queue has the fields of the HTTP API.</summary>
 internal static class QueueOutput
 {
-    private static readonly string[] States = ["ready", "held", "waiting", "rejected", "dead", "expired", "lag"];
-    private static readonly string[] Columns = [.. States.Select(state => $">{state.ToUpperInvariant()}")];
+    private static readonly string[] Columns = [">READY", ">HELD", ">WAITING", ">REJECTED", ">DEAD", ">EXPIRED", ">LAG"];
 
     public static void WriteList(Terminal terminal, OutputFormat format, IReadOnlyList<QueueInfo> queues)
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, new JsonArray([.. queues.Select(JsonOf)]));
+            Output.Json(terminal, queues);
         }
         else if (queues.Count == 0)
         {
@@ -35,7 +33,7 @@ internal static class QueueOutput
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, JsonOf(queue));
+            Output.Json(terminal, queue);
             return;
         }
         Fields fields = new Fields().Add("topic", queue.Topic).Add("group", queue.Group);
@@ -105,23 +103,4 @@ internal static class QueueOutput
     private static long[] NumbersOf(QueueRecordCounts c) => [c.Ready, c.Held, c.Waiting, c.Rejected, c.Dead, c.Expired, c.Lag];
 
     private static string[] RowOf(QueueRecordCounts counts, params string[] first) => [.. first, .. NumbersOf(counts).Select(number => $"{number}")];
-
-    private static JsonObject JsonOf(QueueInfo queue)
-    {
-        JsonObject json = With(queue.Counts, new() { ["topic"] = queue.Topic, ["group"] = queue.Group });
-        json["warnings"] = new JsonArray([.. queue.Warnings]);
-        json["settings"] = new JsonObject(queue.Settings.Select(setting => KeyValuePair.Create(setting.Key, (JsonNode?)setting.Value)));
-        json["partitions"] = new JsonArray([.. queue.Partitions.Select(
-            p => With(p.Counts, new() { ["partition"] = p.Partition, ["startOffset"] = p.StartOffset, ["endOffset"] = p.EndOffset }))]);
-        return json;
-    }
-
-    private static JsonObject With(QueueRecordCounts counts, JsonObject json)
-    {
-        foreach ((string state, long number) in States.Zip(NumbersOf(counts)))
-        {
-            json[state] = number;
-        }
-        return json;
-    }
 }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 
@@ -101,12 +100,7 @@ internal sealed class BranchCommands(GlobalOptions globals, Terminal terminal)
     {
         if (isJson)
         {
-            Output.Json(terminal, new JsonObject
-            {
-                ["executed"] = isDone, ["topic"] = made.Topic, ["partitions"] = made.Partitions, ["checkpoint"] = CheckpointCommands.JsonOf(made.Checkpoint),
-                ["records"] = made.Records, ["laterRecords"] = made.LaterRecords, ["groups"] = new JsonArray([.. made.Groups.Select(g => (JsonNode)g)]),
-                ["incompletePartitions"] = new JsonArray([.. made.IncompletePartitions.Select(p => (JsonNode)p)]),
-            });
+            Output.Json(terminal, JsonOutput.Join(new { Executed = isDone }, made));
         }
         else
         {

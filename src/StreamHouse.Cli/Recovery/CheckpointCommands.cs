@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 using StreamHouse.Rpc.V1;
@@ -12,11 +11,6 @@ internal static class CheckpointCommands
     public static Command Build(GlobalOptions globals, Terminal terminal) =>
         new HelpfulCommand("checkpoint", "Lists and creates the checkpoints that topics can go back to") { List(globals, terminal), Create(globals, terminal) };
 
-    public static JsonObject JsonOf(CheckpointInfo checkpoint) => new()
-    {
-        ["name"] = checkpoint.Name, ["takenAt"] = TimeText.Format(checkpoint.TakenAt), ["rows"] = checkpoint.Rows, ["bytes"] = checkpoint.Bytes,
-    };
-
     private static HelpfulCommand List(GlobalOptions globals, Terminal terminal)
     {
         SharedOptions options = new(terminal);
@@ -27,7 +21,7 @@ internal static class CheckpointCommands
             CheckpointsInfo list = await client.Recovery.ListCheckpointsAsync(ct);
             if (options.IsJson(parse))
             {
-                Output.Json(terminal, new JsonArray([.. list.Checkpoints.Select(JsonOf)]));
+                Output.Json(terminal, list.Checkpoints);
             }
             else
             {
@@ -60,9 +54,7 @@ internal static class CheckpointCommands
             }
             if (options.IsJson(parse))
             {
-                JsonObject json = created is null ? [] : JsonOf(created);
-                json["executed"] = created is not null;
-                Output.Json(terminal, json);
+                Output.Json(terminal, JsonOutput.Join(created, new { Executed = created is not null }));
             }
             else
             {

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 
@@ -11,11 +10,7 @@ internal static class DeletedTopics
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, new JsonArray([.. topics.Select(topic => new JsonObject
-            {
-                ["name"] = topic.Name, ["id"] = $"{topic.Id}", ["deletedAt"] = TimeText.Format(topic.DeletedAt),
-                ["keptUntil"] = TimeText.Format(topic.KeptUntil),
-            })]));
+            Output.Json(terminal, topics);
             return;
         }
         Output.Table(

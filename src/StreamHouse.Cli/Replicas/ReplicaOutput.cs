@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 using StreamHouse.PlainText;
@@ -13,7 +12,7 @@ internal static class ReplicaOutput
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json => WriteArray(json, partitions, partition => WriteFields(json, partition)));
+            Output.Json(terminal, partitions);
         }
         else if (partitions.Count == 0)
         {
@@ -40,12 +39,7 @@ internal static class ReplicaOutput
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json => WriteArray(json, elections, election =>
-            {
-                WriteFields(json, election.Partition);
-                json.WriteString("code", election.Error?.Code.ToString());
-                json.WriteString("detail", election.Error?.Message);
-            }));
+            Output.Json(terminal, elections.Select(e => new { e.Partition, Code = e.Error?.Code.ToString(), Detail = e.Error?.Message }));
             return;
         }
         Output.Text(terminal, elections.Count == 0 ? "The first replicas lead already.\n" : string.Concat(elections.Select(
@@ -59,20 +53,7 @@ internal static class ReplicaOutput
             recoveries.ForEach(recovery => Output.Text(terminal, $"{Describe(recovery, isExecuted)}\n"));
             return;
         }
-        Output.Json(terminal, json => WriteArray(json, recoveries, recovery =>
-        {
-            WriteFields(json, recovery.Partition);
-            json.WriteBoolean("executed", isExecuted);
-            json.WriteString("survivor", recovery.Survivor);
-            json.WriteNumber("tieredEndOffset", recovery.TieredEndOffset);
-            json.WriteNumber("endOffset", recovery.EndOffset);
-            json.WriteStartArray("missing");
-            foreach (string agent in recovery.Missing)
-            {
-                json.WriteStringValue(agent);
-            }
-            json.WriteEndArray();
-        }));
+        Output.Json(terminal, recoveries.Select(recovery => JsonOutput.Join(recovery, new { Executed = isExecuted })));
     }
 
     public static string Describe(RecoveryInfo recovery, bool isExecuted) => ForeignText.Printable(
@@ -86,52 +67,6 @@ internal static class ReplicaOutput
         NameOf(replica.Role), replica.IsInSync ? "yes" : "no", replica.Lag?.ToString(CultureInfo.InvariantCulture) ?? "-",
         replica.IsAdding || replica.IsRemoving ? $"{ChangeOf(replica)} ({NameOf(partition.Step)})" : "",
     });
-
-    private static void WriteFields(Utf8JsonWriter json, ReplicatedPartition partition)
-    {
-        WriteFields(json, partition.Partition);
-        json.WriteString("state", NameOf(partition.State));
-        json.WriteString("step", NameOf(partition.Step));
-        json.WriteString("leader", partition.Leader);
-        json.WriteBoolean("underReplicated", partition.IsUnderReplicated);
-        json.WriteStartArray("formerAgents");
-        foreach (string agent in partition.FormerAgents)
-        {
-            json.WriteStringValue(agent);
-        }
-        json.WriteEndArray();
-        json.WritePropertyName("replicas");
-        WriteArray(json, partition.Replicas, replica =>
-        {
-            json.WriteString("agent", replica.Agent);
-            json.WriteNumber("nodeId", replica.NodeId);
-            json.WriteString("zone", replica.Zone);
-            json.WriteString("role", NameOf(replica.Role));
-            json.WriteBoolean("inSync", replica.IsInSync);
-            json.WriteBoolean("adding", replica.IsAdding);
-            json.WriteBoolean("removing", replica.IsRemoving);
-            json.WritePropertyName("lag");
-            json.WriteRawValue(replica.Lag?.ToString(CultureInfo.InvariantCulture) ?? "null");
-        });
-    }
-
-    private static void WriteFields(Utf8JsonWriter json, TopicPartition partition)
-    {
-        json.WriteString("topic", partition.Topic);
-        json.WriteNumber("partition", partition.Partition);
-    }
-
-    private static void WriteArray<T>(Utf8JsonWriter json, IEnumerable<T> items, Action<T> writeFields)
-    {
-        json.WriteStartArray();
-        foreach (T item in items)
-        {
-            json.WriteStartObject();
-            writeFields(item);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-    }
 
     private static string ChangeOf(PartitionReplica replica) => replica.IsAdding ? "adding" : "removing";
 

@@ -17,7 +17,7 @@ internal static class Listing
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json => WriteJson(json, rows, columns));
+            Output.Json(terminal, rows.Select(row => columns.ToDictionary(column => column.Name, column => column.Read(row))));
         }
         else if (rows.Count == 0)
         {
@@ -39,30 +39,4 @@ internal static class Listing
 
         _ => $"{value}",
     };
-
-    private static void WriteJson<T>(Utf8JsonWriter json, IEnumerable<T> rows, (string Name, Func<T, object?> Read)[] columns)
-    {
-        json.WriteStartArray();
-        foreach (T row in rows)
-        {
-            json.WriteStartObject();
-            foreach ((string name, Func<T, object?> read) in columns)
-            {
-                switch (read(row))
-                {
-                    case bool isSet:
-                        json.WriteBoolean(name, isSet);
-                        break;
-                    case double number:
-                        json.WriteNumber(name, number);
-                        break;
-                    case var text:
-                        json.WriteString(name, text?.ToString());
-                        break;
-                }
-            }
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-    }
 }

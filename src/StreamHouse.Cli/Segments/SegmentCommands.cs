@@ -112,26 +112,10 @@ internal static class SegmentCommands
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json =>
-            {
-                json.WriteStartArray();
-                foreach (SegmentInfo segment in segments)
-                {
-                    json.WriteStartObject();
-                    json.WriteNumber("partition", segment.Partition);
-                    json.WriteNumber("baseOffset", segment.BaseOffset);
-                    json.WriteNumber("endOffset", segment.EndOffset);
-                    json.WriteNumber("epoch", segment.Epoch);
-                    json.WriteString("objectKey", segment.ObjectKey);
-                    json.WriteNumber("position", segment.Position);
-                    json.WriteNumber("length", segment.Length);
-                    SegmentSavings.WriteJson(json, segment);
-                    json.WriteNumber("records", segment.Records);
-                    json.WriteNumber("maxTimestampMs", segment.MaxTimestampMs);
-                    json.WriteEndObject();
-                }
-                json.WriteEndArray();
-            });
+            Output.Json(terminal, segments.Select(s => JsonOutput.Join(
+                new { s.Partition, s.BaseOffset, s.EndOffset, s.Epoch, s.ObjectKey, s.Position, s.Length },
+                s.UncompressedLength is null ? null : new { s.UncompressedLength, s.Codecs },
+                new { s.Records, s.MaxTimestampMs })));
             return;
         }
         if (segments.Count == 0)

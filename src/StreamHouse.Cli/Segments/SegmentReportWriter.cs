@@ -1,10 +1,7 @@
 using System.Globalization;
 using System.Text;
-using System.Text.Json;
-using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Cli.Shell;
-using StreamHouse.Contracts.Partitions;
 
 namespace StreamHouse.Cli.Segments;
 
@@ -22,7 +19,7 @@ internal static class SegmentReportWriter
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json => WriteJson(json, report, hasDetails));
+            Output.Json(terminal, JsonOf(report, hasDetails));
             return;
         }
         StringBuilder text = new();
@@ -91,122 +88,37 @@ internal static class SegmentReportWriter
             }));
     }
 
-    private static void WriteJson(Utf8JsonWriter json, SegmentReport report, bool hasDetails)
-    {
-        json.WriteStartObject();
-        json.WriteString("file", report.Key);
-        json.WriteNumber("bytes", report.Bytes);
-        json.WriteBoolean("isWhole", report.Problems.Count == 0);
-        json.WriteStartArray("problems");
-        foreach (string problem in report.Problems)
-        {
-            json.WriteStringValue(problem);
-        }
-        json.WriteEndArray();
-        if (report.Header is { } header)
-        {
-            json.WriteStartObject("header");
-            json.WriteString("objectId", header.ObjectId);
-            json.WriteString("clusterId", header.ClusterId);
-            json.WriteString("incarnation", header.Incarnation);
-            json.WriteNumber("createdMs", header.Created.ToUnixTimeMilliseconds());
-            json.WriteEndObject();
-        }
-        json.WriteStartArray("slices");
-        foreach (SliceReport slice in report.Slices)
-        {
-            WriteJson(json, slice, hasDetails);
-        }
-        json.WriteEndArray();
-        json.WriteEndObject();
-    }
+    private static OrderedDictionary<string, object?> JsonOf(SegmentReport report, bool hasDetails) => JsonOutput.Join(
+        new { File = report.Key, report.Bytes, IsWhole = report.Problems.Count == 0, report.Problems },
+        report.Header is { } h
+            ? new { Header = new { h.ObjectId, h.ClusterId, h.Incarnation, CreatedMs = h.Created.ToUnixTimeMilliseconds() } }
+            : null,
+        new { Slices = report.Slices.Select(slice => JsonOutput.Join(JsonOf(slice, slice.Slice), hasDetails ? DetailsOf(slice) : null)) });
 
-    private static void WriteJson(Utf8JsonWriter json, SliceReport report, bool hasDetails)
+    private static object JsonOf(SliceReport report, SegmentSlice slice) => new
     {
-        SegmentSlice slice = report.Slice;
-        json.WriteStartObject();
-        json.WriteString("topic", slice.TopicName);
-        json.WriteString("topicId", slice.Partition.Topic.ToString());
-        json.WriteNumber("partition", slice.Partition.Partition);
-        json.WriteNumber("epoch", slice.Epoch);
-        json.WriteNumber("baseOffset", slice.BaseOffset);
-        json.WriteNumber("endOffset", slice.EndOffset);
-        json.WriteNumber("logStartOffset", slice.LogStartOffset);
-        json.WriteNumber("records", slice.Records);
-        json.WriteNumber("maxTimestampMs", slice.MaxTimestamp);
-        json.WriteNumber("position", slice.Position);
-        json.WriteNumber("length", slice.Length);
-        json.WriteBoolean("crcMatches", report.CrcMatches);
-        json.WriteNumber("batchCount", report.Batches.Count);
-        json.WriteStartArray("batchEpochs");
-        foreach (LeaderEpochRow epoch in slice.BatchEpochs)
-        {
-            json.WriteStartObject();
-            json.WriteNumber("epoch", epoch.Epoch);
-            json.WriteNumber("startOffset", epoch.StartOffset);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-        if (hasDetails)
-        {
-            WriteDetails(json, report);
-        }
-        json.WriteEndObject();
-    }
+        Topic = slice.TopicName, TopicId = slice.Partition.Topic.ToString(), slice.Partition.Partition,
+        slice.Epoch, slice.BaseOffset, slice.EndOffset, slice.LogStartOffset, slice.Records, MaxTimestampMs = slice.MaxTimestamp,
+        slice.Position, slice.Length, report.CrcMatches, BatchCount = report.Batches.Count,
+        BatchEpochs = slice.BatchEpochs.Select(e => new { e.Epoch, e.StartOffset }),
+    };
 
-    private static void WriteDetails(Utf8JsonWriter json, SliceReport report)
+    private static object DetailsOf(SliceReport report) => new
     {
-        json.WriteStartArray("index");
-        foreach (SegmentIndexEntry entry in report.Index)
+        Index = report.Index.Select(e => new
         {
-            json.WriteStartObject();
-            json.WriteNumber("offset", report.Slice.BaseOffset + entry.OffsetDelta);
-            json.WriteNumber("position", report.Slice.Position + entry.Position);
-            json.WriteNumber("maxTimestampMs", entry.MaxTimestamp);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-        json.WriteStartArray("producers");
-        foreach (ProducerEntry producer in report.Producers?.Producers ?? [])
+            Offset = report.Slice.BaseOffset + e.OffsetDelta, Position = report.Slice.Position + e.Position, MaxTimestampMs = e.MaxTimestamp,
+        }),
+        Producers = (report.Producers?.Producers ?? []).Select(p => new
         {
-            json.WriteStartObject();
-            json.WriteNumber("id", producer.ProducerId);
-            json.WriteNumber("epoch", producer.Epoch);
-            json.WriteStartArray("batches");
-            foreach (ProducedBatch batch in producer.Batches)
-            {
-                json.WriteStartObject();
-                json.WriteNumber("firstSequence", batch.FirstSequence);
-                json.WriteNumber("lastSequence", batch.LastSequence);
-                json.WriteNumber("baseOffset", batch.BaseOffset);
-                json.WriteNumber("timestampMs", batch.TimestampMs);
-                json.WriteEndObject();
-            }
-            json.WriteEndArray();
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-        json.WriteStartArray("batches");
-        foreach (BatchReport batch in report.Batches)
+            Id = p.ProducerId, p.Epoch, Batches = p.Batches.Select(b => new { b.FirstSequence, b.LastSequence, b.BaseOffset, b.TimestampMs }),
+        }),
+        Batches = report.Batches.Select(b => new
         {
-            json.WriteStartObject();
-            json.WriteNumber("position", batch.Position);
-            json.WriteNumber("bytes", batch.Bytes);
-            json.WriteNumber("baseOffset", batch.BaseOffset);
-            json.WriteNumber("nextOffset", batch.NextOffset);
-            json.WriteNumber("leaderEpoch", batch.LeaderEpoch);
-            json.WriteNumber("records", batch.Records);
-            json.WriteString("codec", CodecName(batch));
-            json.WriteNumber("baseTimestampMs", batch.BaseTimestamp);
-            json.WriteNumber("maxTimestampMs", batch.MaxTimestamp);
-            json.WriteNumber("producerId", batch.ProducerId);
-            json.WriteNumber("producerEpoch", batch.ProducerEpoch);
-            json.WriteNumber("baseSequence", batch.BaseSequence);
-            json.WriteBoolean("crcMatches", batch.CrcMatches);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-    }
+            b.Position, b.Bytes, b.BaseOffset, b.NextOffset, b.LeaderEpoch, b.Records, Codec = CodecName(b),
+            BaseTimestampMs = b.BaseTimestamp, MaxTimestampMs = b.MaxTimestamp, b.ProducerId, b.ProducerEpoch, b.BaseSequence, b.CrcMatches,
+        }),
+    };
 
     private static string CodecName(BatchReport batch) => batch.Codec.ToString().ToLowerInvariant();
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using StreamHouse.Client;
 
 namespace StreamHouse.Cli.Segments;
@@ -19,20 +18,4 @@ internal static class SegmentSavings
 
     /// <summary>The codecs of the batches.</summary>
     public static string Codec(SegmentInfo segment) => segment.Codecs.Count == 0 ? Unknown : string.Join(',', segment.Codecs);
-
-    /// <summary>Writes the same as properties.</summary>
-    public static void WriteJson(Utf8JsonWriter json, SegmentInfo segment)
-    {
-        if (segment.UncompressedLength is not { } bytes)
-        {
-            return;
-        }
-        json.WriteNumber("uncompressedLength", bytes);
-        json.WriteStartArray("codecs");
-        foreach (string codec in segment.Codecs)
-        {
-            json.WriteStringValue(codec);
-        }
-        json.WriteEndArray();
-    }
 }

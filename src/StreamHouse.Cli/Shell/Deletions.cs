@@ -83,27 +83,13 @@ internal sealed class Deletions(string kind, bool isDryRun, StreamHouseErrorCode
 
     private static int GravityOf(int exitCode) => Array.IndexOf(Gravity, exitCode) is var at && at >= 0 ? at : Gravity.Length;
 
-    private void WriteJson(Terminal terminal) => Output.Json(terminal, json =>
+    private void WriteJson(Terminal terminal) => Output.Json(terminal, new
     {
-        json.WriteStartObject();
-        json.WriteBoolean("executed", !isDryRun);
-        json.WriteStartArray("deleted");
-        _deleted.ForEach(json.WriteStringValue);
-        json.WriteEndArray();
-        json.WriteStartArray("absent");
-        _absent.ForEach(json.WriteStringValue);
-        json.WriteEndArray();
-        json.WriteStartArray("failed");
-        foreach ((string name, FailureReport report) in _failed)
-        {
-            json.WriteStartObject();
-            json.WriteString(kind, name);
-            json.WriteNumber("exitCode", report.ExitCode);
-            json.WriteString("reason", report.Message);
-            json.WriteString("hint", report.Hint);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-        json.WriteEndObject();
+        Executed = !isDryRun,
+        Deleted = _deleted,
+        Absent = _absent,
+        Failed = _failed.Select(failed => JsonOutput.Join(
+            new OrderedDictionary<string, object?> { [kind] = failed.Name },
+            new { failed.Report.ExitCode, Reason = failed.Report.Message, failed.Report.Hint })),
     });
 }

@@ -1,8 +1,5 @@
 using System.CommandLine;
 using System.Text;
-using System.Text.Encodings.Web;
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using StreamHouse.PlainText;
 
 namespace StreamHouse.Cli.Shell;
@@ -23,9 +20,6 @@ internal enum OutputFormat
 /// <summary>Writes results as tables or as JSON.</summary>
 internal static class Output
 {
-    /// <summary>Options for JSON without HTML escapes, because the output never becomes part of a web page.</summary>
-    public static JsonWriterOptions JsonOptions { get; } = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
-
     /// <summary>The option <c>--output plain|json</c>.</summary>
     public static Option<OutputFormat> Option() => Option(["plain", "json"], "Format of the result: plain for people, json for scripts");
 
@@ -37,6 +31,10 @@ internal static class Output
         CustomParser = result =>
         {
             string text = result.Tokens[0].Value;
+            if (text == "json")
+            {
+                JsonOutput.WarmUp();
+            }
             if (text.StartsWith(OutputTemplate.Prefix, StringComparison.Ordinal))
             {
                 // The command writes JSON, and Streamctl puts the template before the output.
@@ -56,38 +54,21 @@ internal static class Output
         },
     };
 
-    /// <summary>Writes one JSON document and a line end.</summary>
-    public static void Json(Terminal terminal, Action<Utf8JsonWriter> write)
-    {
-        using MemoryStream buffer = new();
-        using (Utf8JsonWriter json = new(buffer, JsonOptions with { Indented = true, NewLine = "\n" }))
-        {
-            write(json);
-        }
-        buffer.WriteByte((byte)'\n');
-        terminal.Output.Write(buffer.GetBuffer().AsSpan(0, (int)buffer.Length));
-        terminal.Output.Flush();
-    }
+    /// <summary>Writes a result as one JSON document.</summary>
+    public static void Json(Terminal terminal, object? result) => Write(terminal, JsonOutput.Document(result));
 
-    /// <summary>Writes a finished JSON document.</summary>
-    public static void Json(Terminal terminal, JsonNode document) => Json(terminal, json => document.WriteTo(json));
+    /// <summary>Writes one of a series of results as a line of JSON.</summary>
+    public static void JsonLine(Terminal terminal, object result) => Write(terminal, JsonOutput.Line(result));
 
     /// <summary>Writes a table with aligned columns. Rows never wrap.</summary>
     /// <param name="terminal">Receives the text.</param>
     /// <param name="columns">The headings. A heading that starts with '>' aligns its column to the right.</param>
     /// <param name="rows">The cells.</param>
-    public static void Table(Terminal terminal, string[] columns, IEnumerable<string[]> rows)
-    {
-        terminal.Output.Write(Encoding.UTF8.GetBytes(TableLayout.Format(columns, rows)));
-        terminal.Output.Flush();
-    }
+    public static void Table(Terminal terminal, string[] columns, IEnumerable<string[]> rows) =>
+        Write(terminal, Encoding.UTF8.GetBytes(TableLayout.Format(columns, rows)));
 
     /// <summary>Writes text with its line ends and tabs. Pass names through <see cref="Line"/>, a table or <see cref="Fields"/>.</summary>
-    public static void Text(Terminal terminal, string text)
-    {
-        terminal.Output.Write(Encoding.UTF8.GetBytes(ForeignText.Printable(text, kept: "\n\t")));
-        terminal.Output.Flush();
-    }
+    public static void Text(Terminal terminal, string text) => Write(terminal, Encoding.UTF8.GetBytes(ForeignText.Printable(text, kept: "\n\t")));
 
     /// <summary>Writes exactly one line.</summary>
     public static void Line(Terminal terminal, string text) => Text(terminal, ForeignText.Printable(text) + "\n");
@@ -95,4 +76,10 @@ internal static class Output
     /// <summary>Clears a terminal for the next table. Elsewhere, an empty line separates the tables.</summary>
     public static void BeginScreen(Terminal terminal, bool isFirst) =>
         terminal.Output.Write(terminal.IsOutputInteractive ? "\e[H\e[J"u8 : isFirst ? [] : "\n"u8);
+
+    private static void Write(Terminal terminal, byte[] bytes)
+    {
+        terminal.Output.Write(bytes);
+        terminal.Output.Flush();
+    }
 }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 
@@ -36,7 +35,8 @@ internal static class HealthCommand
             FleetHealthInfo health = await ReadAsync(parse, globals, ct);
             if (parse.GetValue(output) == OutputFormat.Json)
             {
-                Output.Json(terminal, json => WriteJson(json, health));
+                var checks = health.Checks.Select(check => new { check.Name, Status = StatusOf(check), check.Error, check.Agents });
+                Output.Json(terminal, new { health.State, Checks = checks, health.Warnings });
             }
             else
             {
@@ -57,7 +57,7 @@ internal static class HealthCommand
         return command;
     }
 
-    public static string NameOf(FleetHealthState state) => state.ToString().ToLowerInvariant();
+    private static string NameOf(FleetHealthState state) => state.ToString().ToLowerInvariant();
 
     /// <summary>Returns the state and the failing checks in one line.</summary>
     public static string Summarize(FleetHealthInfo health) =>
@@ -92,34 +92,5 @@ internal static class HealthCommand
         // A bar would begin the performance data.
         Output.Text(terminal, $"STREAMHOUSE {NagiosWords[code]} - {text.Replace('|', '/').ReplaceLineEndings(" ")}\n");
         return code;
-    }
-
-    private static void WriteJson(Utf8JsonWriter json, FleetHealthInfo health)
-    {
-        json.WriteStartObject();
-        json.WriteString("state", NameOf(health.State));
-        json.WriteStartArray("checks");
-        foreach (FleetCheck check in health.Checks)
-        {
-            json.WriteStartObject();
-            json.WriteString("name", check.Name);
-            json.WriteString("status", StatusOf(check));
-            json.WriteString("error", check.Error);
-            json.WriteStartArray("agents");
-            foreach (string agent in check.Agents)
-            {
-                json.WriteStringValue(agent);
-            }
-            json.WriteEndArray();
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-        json.WriteStartArray("warnings");
-        foreach (string warning in health.Warnings)
-        {
-            json.WriteStringValue(warning);
-        }
-        json.WriteEndArray();
-        json.WriteEndObject();
     }
 }

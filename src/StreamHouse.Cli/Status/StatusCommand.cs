@@ -91,66 +91,26 @@ internal static class StatusCommand
     private static string ObjectsOf(ServerStatus status) =>
         status.Objects is { } objects ? $"{ByteText.Format(objects.Bytes)} in {Plural.Of(objects.Objects, "object")}" : "unknown size";
 
-    private static void WriteJson(Terminal terminal, ServerStatus status) => Output.Json(terminal, json =>
+    private static void WriteJson(Terminal terminal, ServerStatus status) => Output.Json(terminal, new
     {
-        json.WriteStartObject();
-        json.WriteString("clusterId", status.ClusterId);
-        json.WriteString("nodeId", status.NodeId);
-        json.WriteString("version", status.Version);
-        json.WriteString("mode", status.Mode);
-        json.WriteString("name", status.Name);
-        json.WriteString("kind", status.Kind);
-        json.WriteNumber("uptimeMs", (long)status.Uptime.TotalMilliseconds);
-        json.WriteBoolean("isReady", status.IsReady);
-        json.WriteString("fault", status.Fault);
-        json.WriteStartArray("warnings");
-        foreach (string warning in status.Warnings)
-        {
-            json.WriteStringValue(warning);
-        }
-        json.WriteEndArray();
-        json.WriteNumber("topics", status.Topics);
-        json.WriteNumber("partitions", status.Partitions);
-        json.WriteStartObject("groups");
-        if (status.Groups is { } groups)
-        {
-            json.WriteNumber("count", groups.Groups);
-            json.WriteNumber("lag", groups.Lag);
-            json.WriteString("slowest", groups.SlowestGroup.Length > 0 ? groups.SlowestGroup : null);
-            json.WriteNumber("slowestLag", groups.SlowestLag);
-        }
-        json.WriteEndObject();
-        json.WriteStartObject("objects");
-        if (status.Objects is { } objects)
-        {
-            json.WriteNumber("count", objects.Objects);
-            json.WriteNumber("bytes", objects.Bytes);
-        }
-        if (status.Objects is { LiveBytes: { } live, DeadBytes: { } dead, HeldBytes: { } held })
-        {
-            json.WriteNumber("liveBytes", live);
-            json.WriteNumber("deadBytes", dead);
-            json.WriteNumber("heldBytes", held);
-        }
-        json.WriteEndObject();
-        json.WriteNumber("tailBytes", status.TailBytes);
-        json.WriteNumber("nodeLogBytes", status.NodeLogBytes);
-        json.WriteNumber("diskFreeBytes", status.DiskFreeBytes);
-        json.WriteNumber("diskBytes", status.DiskBytes);
-        json.WriteString("dataDirectory", status.DataDirectory);
-        json.WriteString("objectStore", status.ObjectStore);
-        json.WriteStartObject("listeners");
-        foreach (ListenerInfo listener in status.Listeners)
-        {
-            json.WriteString(listener.Protocol, listener.Address);
-        }
-        json.WriteEndObject();
-        json.WriteStartObject("connections");
-        foreach (ListenerInfo listener in status.Listeners)
-        {
-            json.WriteNumber(listener.Protocol, listener.Connections);
-        }
-        json.WriteEndObject();
-        json.WriteEndObject();
+        status.ClusterId, status.NodeId, status.Version, status.Mode, status.Name, status.Kind,
+        UptimeMs = (long)status.Uptime.TotalMilliseconds,
+        status.IsReady, status.Fault, status.Warnings, status.Topics, status.Partitions,
+        Groups = JsonOf(status.Groups),
+        Objects = JsonOf(status.Objects),
+        status.TailBytes, status.NodeLogBytes, status.DiskFreeBytes, status.DiskBytes, status.DataDirectory, status.ObjectStore,
+        Listeners = status.Listeners.ToDictionary(listener => listener.Protocol, listener => listener.Address),
+        Connections = status.Listeners.ToDictionary(listener => listener.Protocol, listener => listener.Connections),
     });
+
+    private static object JsonOf(GroupUsage? usage) => usage is null
+        ? new { }
+        : new { Count = usage.Groups, usage.Lag, Slowest = usage.SlowestGroup.Length > 0 ? usage.SlowestGroup : null, usage.SlowestLag };
+
+    private static object JsonOf(ObjectUsage? usage) => usage switch
+    {
+        null => new { },
+        { DeadBytes: null } or { HeldBytes: null } => new { Count = usage.Objects, usage.Bytes },
+        _ => new { Count = usage.Objects, usage.Bytes, usage.LiveBytes, usage.DeadBytes, usage.HeldBytes },
+    };
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 
@@ -36,37 +35,15 @@ internal sealed class TopScreen(Terminal terminal, OutputFormat format)
 
     private static string StateOf(ServerOverview server) => server.PerSecond is null ? "silent" : server.State.ToString().ToLowerInvariant();
 
-    private static void WriteTraffic(Utf8JsonWriter json, TrafficInfo? traffic)
+    private static object JsonOf(TrafficInfo? traffic) => new
     {
-        WriteNumber(json, "recordsInPerSecond", traffic?.RecordsIn);
-        WriteNumber(json, "bytesInPerSecond", traffic?.BytesIn);
-        WriteNumber(json, "recordsOutPerSecond", traffic?.RecordsOut);
-        WriteNumber(json, "bytesOutPerSecond", traffic?.BytesOut);
-    }
+        RecordsInPerSecond = Rounded(traffic?.RecordsIn),
+        BytesInPerSecond = Rounded(traffic?.BytesIn),
+        RecordsOutPerSecond = Rounded(traffic?.RecordsOut),
+        BytesOutPerSecond = Rounded(traffic?.BytesOut),
+    };
 
-    private static void WriteNumber(Utf8JsonWriter json, string name, double? value)
-    {
-        if (value is { } known)
-        {
-            json.WriteNumber(name, Math.Round(known, 3));
-        }
-        else
-        {
-            json.WriteNull(name);
-        }
-    }
-
-    private static void WriteList<T>(Utf8JsonWriter json, string name, IEnumerable<T> items, Action<T> writeFields)
-    {
-        json.WriteStartArray(name);
-        foreach (T item in items)
-        {
-            json.WriteStartObject();
-            writeFields(item);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-    }
+    private static double? Rounded(double? value) => value is { } known ? Math.Round(known, 3) : null;
 
     private void WriteText(OverviewInfo overview, IReadOnlyList<TopicRateInfo> topics)
     {
@@ -98,34 +75,15 @@ internal sealed class TopScreen(Terminal terminal, OutputFormat format)
 
     private void WriteJson(OverviewInfo overview, IReadOnlyList<TopicRateInfo> topics)
     {
-        using (Utf8JsonWriter json = new(terminal.Output, Output.JsonOptions))
+        ActivityPoint now = overview.Now;
+        Output.JsonLine(terminal, JsonOutput.Join(new { now.Time, Health = overview.Health.State }, JsonOf(now.PerSecond), new
         {
-            json.WriteStartObject();
-            json.WriteString("time", TimeText.Format(overview.Now.Time.ToUnixTimeMilliseconds()));
-            json.WriteString("health", HealthCommand.NameOf(overview.Health.State));
-            WriteTraffic(json, overview.Now.PerSecond);
-            WriteNumber(json, "p50Ms", overview.Now.P50?.TotalMilliseconds);
-            WriteNumber(json, "p99Ms", overview.Now.P99?.TotalMilliseconds);
-            WriteNumber(json, "lag", overview.Now.Lag);
-            WriteList(json, "servers", overview.Servers, server =>
-            {
-                json.WriteString("agent", server.Id);
-                json.WriteString("state", StateOf(server));
-                json.WriteNumber("partitions", server.Partitions);
-                WriteTraffic(json, server.PerSecond);
-            });
-            WriteList(json, "topics", topics, topic =>
-            {
-                json.WriteString("topic", topic.Topic);
-                WriteTraffic(json, topic.PerSecond);
-            });
-            WriteList(json, "groups", overview.LaggingGroups, group =>
-            {
-                json.WriteString("group", group.Group);
-                json.WriteNumber("lag", group.Lag);
-            });
-            json.WriteEndObject();
-        }
-        Output.Text(terminal, "\n");
+            P50Ms = Rounded(now.P50?.TotalMilliseconds),
+            P99Ms = Rounded(now.P99?.TotalMilliseconds),
+            now.Lag,
+            Servers = overview.Servers.Select(s => JsonOutput.Join(new { Agent = s.Id, State = StateOf(s), s.Partitions }, JsonOf(s.PerSecond))),
+            Topics = topics.Select(t => JsonOutput.Join(new { t.Topic }, JsonOf(t.PerSecond))),
+            Groups = overview.LaggingGroups,
+        }));
     }
 }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 using StreamHouse.Client.Topics;
@@ -27,33 +26,11 @@ internal static class SplitOutput
         }
     }
 
-    public static void WriteFields(Utf8JsonWriter json, TopicInfo topic)
-    {
-        json.WriteString("state", IsSplitting(topic) ? "splitting" : "active");
-        if (SplitProgress.Of(topic) is { } split)
-        {
-            json.WriteStartObject("split");
-            json.WriteNumber("children", split.Children);
-            json.WriteNumber("openChildren", split.OpenChildren);
-            json.WriteEndObject();
-        }
-    }
+    public static object JsonOf(TopicInfo topic) => JsonOutput.Join(
+        new { State = IsSplitting(topic) ? "splitting" : "active" },
+        SplitProgress.Of(topic) is { } split ? new { Split = new { split.Children, split.OpenChildren } } : null);
 
-    public static void WriteChildren(Utf8JsonWriter json, TopicInfo topic)
-    {
-        json.WriteStartArray("children");
-        foreach (ChildPartitionInfo child in topic.Children)
-        {
-            json.WriteStartObject();
-            json.WriteNumber("partition", child.Partition);
-            json.WriteNumber("parent", child.Parent);
-            json.WriteBoolean("open", child.SplitOffset is not null);
-            if (child.SplitOffset is { } offset)
-            {
-                json.WriteNumber("splitOffset", offset);
-            }
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-    }
+    public static object JsonOf(ChildPartitionInfo child) => child.SplitOffset is null
+        ? new { child.Partition, child.Parent, Open = false }
+        : new { child.Partition, child.Parent, Open = true, child.SplitOffset };
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 
@@ -12,7 +11,7 @@ internal static class TopicOutput
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json => Write(json, topic));
+            Output.Json(terminal, JsonOf(topic));
             return;
         }
         Output.Text(terminal, string.Create(
@@ -24,12 +23,7 @@ internal static class TopicOutput
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json =>
-            {
-                json.WriteStartArray();
-                topics.ForEach(topic => Write(json, topic));
-                json.WriteEndArray();
-            });
+            Output.Json(terminal, topics.Select(JsonOf));
             return;
         }
         if (topics.Count == 0)
@@ -54,7 +48,7 @@ internal static class TopicOutput
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json => WriteJson(json, details));
+            Output.Json(terminal, JsonOf(details));
             return;
         }
         TopicInfo topic = details.Topic;
@@ -105,66 +99,23 @@ internal static class TopicOutput
         }
     }
 
-    private static void WriteJson(Utf8JsonWriter json, TopicDetails details)
+    private static OrderedDictionary<string, object?> JsonOf(TopicDetails details) => JsonOutput.Join(JsonOf(details.Topic), new
     {
-        json.WriteStartObject();
-        WriteFields(json, details.Topic);
-        WriteMap(json, "effectiveConfig", details.EffectiveConfig);
-        json.WriteStartArray("unusedConfig");
-        foreach (string name in details.UnusedConfig)
-        {
-            json.WriteStringValue(name);
-        }
-        json.WriteEndArray();
-        SplitOutput.WriteChildren(json, details.Topic);
-        json.WriteStartArray("partitionStates");
-        foreach (PartitionInfo partition in details.Partitions)
-        {
-            json.WriteStartObject();
-            json.WriteNumber("partition", partition.Partition);
-            json.WriteNumber("logStartOffset", partition.LogStartOffset);
-            json.WriteNumber("tieredEndOffset", partition.TieredEndOffset);
-            json.WriteNumber("highWatermark", partition.HighWatermark);
-            json.WriteNumber("logEndOffset", partition.LogEndOffset);
-            json.WriteNumber("leaderEpoch", partition.LeaderEpoch);
-            json.WriteString("leader", partition.Leader);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-        json.WriteEndObject();
-    }
+        EffectiveConfig = Sorted(details.EffectiveConfig),
+        details.UnusedConfig,
+        Children = details.Topic.Children.Select(SplitOutput.JsonOf),
+        PartitionStates = details.Partitions.Select(
+            p => new { p.Partition, p.LogStartOffset, p.TieredEndOffset, p.HighWatermark, p.LogEndOffset, p.LeaderEpoch, p.Leader }),
+    });
 
-    private static void Write(Utf8JsonWriter json, TopicInfo topic)
-    {
-        json.WriteStartObject();
-        WriteFields(json, topic);
-        json.WriteEndObject();
-    }
+    private static OrderedDictionary<string, object?> JsonOf(TopicInfo topic) => JsonOutput.Join(
+        new { topic.Name, topic.Id, topic.Partitions, topic.Durability },
+        topic.ReplicationFactor is null ? null : new { topic.ReplicationFactor },
+        new { Created = topic.CreatedAt, Config = Sorted(topic.Config) },
+        SplitOutput.JsonOf(topic));
 
-    private static void WriteFields(Utf8JsonWriter json, TopicInfo topic)
-    {
-        json.WriteString("name", topic.Name);
-        json.WriteString("id", topic.Id);
-        json.WriteNumber("partitions", topic.Partitions);
-        json.WriteString("durability", NameOf(topic.Durability));
-        if (topic.ReplicationFactor is { } factor)
-        {
-            json.WriteNumber("replicationFactor", factor);
-        }
-        json.WriteString("created", TimeText.Format(topic.CreatedAt.ToUnixTimeMilliseconds()));
-        WriteMap(json, "config", topic.Config);
-        SplitOutput.WriteFields(json, topic);
-    }
-
-    private static void WriteMap(Utf8JsonWriter json, string name, IReadOnlyDictionary<string, string> map)
-    {
-        json.WriteStartObject(name);
-        foreach ((string key, string value) in map.OrderBy(c => c.Key, StringComparer.Ordinal))
-        {
-            json.WriteString(key, value);
-        }
-        json.WriteEndObject();
-    }
+    private static SortedDictionary<string, string> Sorted(IReadOnlyDictionary<string, string> settings) =>
+        new(settings.ToDictionary(), StringComparer.Ordinal);
 
     private static string DurabilityOf(TopicInfo topic) =>
         NameOf(topic.Durability) + (topic.ReplicationFactor is { } factor ? $", {Plural.Of(factor, "replica")}" : "");

@@ -100,24 +100,8 @@ internal static class TrimCommand
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json =>
-            {
-                json.WriteStartObject();
-                json.WriteString("topic", topic);
-                json.WriteBoolean("executed", !isDryRun);
-                json.WriteStartArray("partitions");
-                foreach (Trim trim in trims)
-                {
-                    json.WriteStartObject();
-                    json.WriteNumber("partition", trim.Partition);
-                    json.WriteNumber("earliestBefore", trim.OldStart);
-                    json.WriteNumber("earliest", trim.NewStart);
-                    json.WriteNumber("latest", trim.End);
-                    json.WriteEndObject();
-                }
-                json.WriteEndArray();
-                json.WriteEndObject();
-            });
+            var partitions = trims.Select(t => new { t.Partition, EarliestBefore = t.OldStart, Earliest = t.NewStart, Latest = t.End });
+            Output.Json(terminal, new { Topic = topic, Executed = !isDryRun, Partitions = partitions });
             return;
         }
         Output.Table(terminal, [">PARTITION", ">DELETED", ">EARLIEST", ">LATEST"], trims.Select(trim => new[]

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 
@@ -83,17 +82,7 @@ internal static class TransactionCommands
     {
         if (format == OutputFormat.Json)
         {
-            Output.Json(terminal, json =>
-            {
-                json.WriteStartArray();
-                foreach (TransactionInfo transaction in all)
-                {
-                    json.WriteStartObject();
-                    WriteFields(json, transaction);
-                    json.WriteEndObject();
-                }
-                json.WriteEndArray();
-            });
+            Output.Json(terminal, all.Select(JsonOf));
         }
         else if (all.Count == 0)
         {
@@ -115,32 +104,14 @@ internal static class TransactionCommands
                 .Add("partitions", found.Partitions.Count == 0 ? "none" : string.Join(", ", found.Partitions)).Write(terminal);
             return;
         }
-        Output.Json(terminal, json =>
-        {
-            json.WriteStartObject();
-            WriteFields(json, found);
-            json.WriteStartArray("partitions");
-            foreach (TopicPartition partition in found.Partitions)
-            {
-                json.WriteStartObject();
-                json.WriteString("topic", partition.Topic);
-                json.WriteNumber("partition", partition.Partition);
-                json.WriteEndObject();
-            }
-            json.WriteEndArray();
-            json.WriteEndObject();
-        });
+        Output.Json(terminal, JsonOutput.Join(JsonOf(found), new { found.Partitions }));
     }
 
-    private static void WriteFields(Utf8JsonWriter json, TransactionInfo transaction)
+    private static object JsonOf(TransactionInfo transaction) => new
     {
-        json.WriteString("id", transaction.TransactionalId);
-        json.WriteString("state", transaction.State.ToString());
-        json.WriteNumber("producerId", transaction.ProducerId);
-        json.WriteNumber("producerEpoch", transaction.ProducerEpoch);
-        json.WriteNumber("timeoutMs", (long)transaction.Timeout.TotalMilliseconds);
-        json.WriteString("started", transaction.StartedAt is null ? null : StartOf(transaction));
-    }
+        Id = transaction.TransactionalId, State = $"{transaction.State}", transaction.ProducerId, transaction.ProducerEpoch,
+        TimeoutMs = (long)transaction.Timeout.TotalMilliseconds, Started = transaction.StartedAt,
+    };
 
     private static string StartOf(TransactionInfo transaction) =>
         transaction.StartedAt is { } at ? TimeText.Format(at.ToUnixTimeMilliseconds()) : "-";

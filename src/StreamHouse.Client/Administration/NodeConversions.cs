@@ -15,11 +15,8 @@ internal static class NodeConversions
         LostObjects = list.LostObjects,
     };
 
-    public static IReadOnlyList<NodeCheck> ToChecks(CheckNodesResponse checks) =>
-    [
-        .. checks.Nodes.Select(n => new NodeCheck(
-            n.Name, n.MayStop, n.MayWipe, [.. n.Obstacles.Select(o => new NodeCheckObstacle(o.Kind, o.Detail, o.BlocksStop, o.WaitHelps))])),
-    ];
+    public static NodeCheck ToCheck(CheckNodesResponse.Types.Verdict node) => new(
+        node.Name, node.MayStop, node.MayWipe, [.. node.Obstacles.Select(o => new NodeCheckObstacle(o.Kind, o.Detail, o.BlocksStop, o.WaitHelps))]);
 
     private static NodeInfo ToNode(RaftNode node) => new(
         node.Id, node.Name, node.Address, Enum.IsDefined(node.State) ? (NodeState)node.State : NodeState.Unknown)

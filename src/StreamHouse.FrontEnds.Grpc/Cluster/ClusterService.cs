@@ -3,6 +3,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.FrontEnds.Grpc.Security;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Services.Messages;
 using StreamHouse.Services.Nodes;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Rights;

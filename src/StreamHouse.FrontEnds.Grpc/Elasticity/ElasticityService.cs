@@ -4,6 +4,7 @@ using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Grpc.Security;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Services.Messages;
 using StreamHouse.Services.Security;
 
 namespace StreamHouse.FrontEnds.Grpc.Elasticity;

@@ -7,7 +7,7 @@ using StreamHouse.Services.Queues;
 
 namespace StreamHouse.FrontEnds.Grpc.Queues;
 
-/// <summary>Converts between queues and their messages.</summary>
+/// <summary>Converts between a queue's records and their messages.</summary>
 internal static class QueueMessages
 {
     private static readonly SettlementResult Success = new();
@@ -56,20 +56,4 @@ internal static class QueueMessages
             LockMs = (long)from.Lock.TotalMilliseconds,
         };
     }
-
-    public static QueueDescription Of(QueueStatus queue, IDictionary<string, string> settings) => new()
-    {
-        Topic = queue.Topic.Name,
-        Group = queue.Group,
-        Counts = Of(queue.Counts),
-        Partitions = { queue.Partitions.Select(Of) },
-        Settings = { settings },
-        Warnings = { queue.Warnings },
-    };
-
-    private static QueueDescription.Types.PartitionEntry Of(QueuePartitionStatus p) =>
-        new() { Partition = p.Partition, StartOffset = p.StartOffset, EndOffset = p.EndOffset, Counts = Of(p.Counts) };
-
-    private static QueueDescription.Types.RecordCounts Of(QueueCounts c) =>
-        new() { Ready = c.Ready, Held = c.Held, Waiting = c.Waiting, Rejected = c.Rejected, Dead = c.Dead, Expired = c.Expired };
 }

@@ -7,6 +7,7 @@ using StreamHouse.FrontEnds.Grpc.Consuming;
 using StreamHouse.FrontEnds.Grpc.Security;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Budgets;
+using StreamHouse.Services.Messages;
 using StreamHouse.Services.Queues;
 using StreamHouse.Services.Security;
 
@@ -32,7 +33,7 @@ internal sealed class QueueService(IBroker broker, ConsumeOptions options, Respo
         CheckedQueues queues = For(context);
         TopicId? topic = request.HasTopic ? (await broker.RequireAsync(request.Topic)).Id : null;
         IReadOnlyList<QueueStatus> found = await queues.ListAsync(request.HasGroup ? request.Group : null, topic, context.CancellationToken);
-        return new ListQueuesResponse { Queues = { found.Select(queue => QueueMessages.Of(queue, queues.SettingsOf(queue.Group))) } };
+        return new ListQueuesResponse { Queues = { found.Select(queue => QueueDescriptions.Of(queue, queues.SettingsOf(queue.Group))) } };
     }
 
     public override async Task<QueueDescription> DescribeQueue(DescribeQueueRequest request, ServerCallContext context) =>
@@ -117,7 +118,7 @@ internal sealed class QueueService(IBroker broker, ConsumeOptions options, Respo
     }
 
     private async Task<QueueDescription> DescribeAsync(string group, TopicDescription topic, ServerCallContext context) =>
-        QueueMessages.Of(await For(context).DescribeAsync(group, topic, context.CancellationToken), For(context).SettingsOf(group));
+        QueueDescriptions.Of(await For(context).DescribeAsync(group, topic, context.CancellationToken), For(context).SettingsOf(group));
 
     private CheckedQueues For(ServerCallContext context) => new(broker, context.Caller());
 }

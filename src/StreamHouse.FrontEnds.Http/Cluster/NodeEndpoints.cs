@@ -1,6 +1,9 @@
+using StreamHouse.Client;
+using StreamHouse.Client.Administration;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.FrontEnds.Http.Requests;
+using StreamHouse.Services.Messages;
 using StreamHouse.Services.Nodes;
 using StreamHouse.Services.Security.Rights;
 
@@ -16,7 +19,7 @@ internal static class NodeEndpoints
     public static void Map(RouteGroupBuilder api)
     {
         api.MapGet("/cluster/nodes", ListAsync).Needs(RightTo.DescribeNodes)
-            .WithSummary("Lists the nodes of a Raft cluster, also while it has no leader.").Produces<NodeList>();
+            .WithSummary("Lists the nodes of a Raft cluster, also while it has no leader.").Produces<NodesInfo>();
         api.MapGet("/cluster/nodes/{node}/check", CheckAsync).Needs(RightTo.DescribeNodes)
             .WithSummary("Says whether a node may stop, or be wiped, now. 'waitMs' waits for 'mayWipe', or with 'restart' for 'mayStop'.")
             .Produces<NodeCheck>();
@@ -28,7 +31,7 @@ internal static class NodeEndpoints
     }
 
     private static async Task<IResult> ListAsync(HttpContext context, IBroker broker, CancellationToken ct) =>
-        Results.Json(NodeList.Of(await RaftNodes.ListAsync(broker, NodesOf(context), ct)), ApiJson.Context.NodeList);
+        ApiJson.Answer(NodeConversions.ToNodes(NodeMessages.Of(await RaftNodes.ListAsync(broker, NodesOf(context), ct))));
 
     private static async Task<IResult> CheckAsync(string node, int? waitMs, bool? restart, HttpContext context, IBroker broker, CancellationToken ct)
     {
@@ -44,7 +47,7 @@ internal static class NodeEndpoints
             if ((restart == true ? verdict.MayStop : verdict.MayWipe) || stopping.IsCancellationRequested
                 || clock.GetElapsedTime(began).TotalMilliseconds >= (waitMs ?? 0))
             {
-                return Results.Json(new NodeCheck(verdict.Name, verdict.MayStop, verdict.MayWipe, verdict.Obstacles), ApiJson.Context.NodeCheck);
+                return ApiJson.Answer(NodeConversions.ToCheck(NodeMessages.Of(verdict)));
             }
         }
     }

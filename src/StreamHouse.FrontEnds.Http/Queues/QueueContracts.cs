@@ -11,16 +11,7 @@ internal sealed record NewQueue
 }
 
 /// <summary>Queues, ordered by group and topic.</summary>
-internal sealed record QueueList(IReadOnlyList<QueueDetails> Queues);
-
-/// <summary>A group's queue of one topic, with its records by state. The lag counts the unfinished ones.</summary>
-internal sealed record QueueDetails(
-    string Topic, string Group, long Ready, long Held, long Waiting, long Rejected, long Dead, long Expired, long Lag,
-    IReadOnlyList<string> Warnings, IReadOnlyDictionary<string, string> Settings, IReadOnlyList<QueuePartitionDetails> Partitions);
-
-/// <summary>One partition of a queue. Its start offset is the lowest unfinished one.</summary>
-internal sealed record QueuePartitionDetails(
-    int Partition, long StartOffset, long EndOffset, long Ready, long Held, long Waiting, long Rejected, long Dead, long Expired, long Lag);
+internal sealed record QueueList(IReadOnlyList<Client.QueueInfo> Queues);
 
 /// <summary>The terms of a receive. The query overrides them.</summary>
 internal sealed record QueueReceive

@@ -1,14 +1,17 @@
 using System.Text.Json;
+using StreamHouse.Client.Administration;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Queues;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.FrontEnds.Http.Topics;
+using StreamHouse.Services.Messages;
 using StreamHouse.Services.Queues;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Rights;
 using StreamHouse.Services.Security.Web;
+using QueueInfo = StreamHouse.Client.QueueInfo;
 
 namespace StreamHouse.FrontEnds.Http.Queues;
 
@@ -22,9 +25,9 @@ internal static class QueueEndpoints
         api.MapGet("/queues", ListAsync).NeedsLogin().WithSummary("Lists the work queues.").Produces<QueueList>();
         api.MapPut(Queue, CreateAsync).Needs(RightTo.UseQueueOfTopic)
             .WithSummary("Creates a queue unless it exists, and sets its group's settings. A new group defaults to earliest and read_committed.")
-            .Accepts<NewQueue>(isOptional: true, "application/json").Produces<QueueDetails>().Produces<QueueDetails>(StatusCodes.Status201Created);
+            .Accepts<NewQueue>(isOptional: true, "application/json").Produces<QueueInfo>().Produces<QueueInfo>(StatusCodes.Status201Created);
         api.MapGet(Queue, DescribeAsync).Needs(RightTo.DescribeQueueOfTopic)
-            .WithSummary("Describes a queue: its counts, warnings, settings and partitions.").Produces<QueueDetails>();
+            .WithSummary("Describes a queue: its counts, warnings, settings and partitions.").Produces<QueueInfo>();
         api.MapDelete(Queue, DeleteAsync).Needs(RightTo.DeleteQueueOfTopic)
             .WithSummary("Deletes a queue. A group's last queue takes the group and its queue settings along.")
             .Produces(StatusCodes.Status204NoContent);
@@ -34,7 +37,7 @@ internal static class QueueEndpoints
         actions.MapPost("/discard", DiscardAsync).WithSummary("Forgets dead and expired records. Their letters stay.")
             .Accepts<QueueRedrive>(isOptional: true, "application/json").Produces<DiscardedRecords>();
         actions.MapPost("/reset", ResetAsync).WithSummary("Starts a queue anew, without locks, counts or dead records.")
-            .Accepts<QueueReset>("application/json").Produces<QueueDetails>();
+            .Accepts<QueueReset>("application/json").Produces<QueueInfo>();
         ReceiveEndpoints.Map(actions);
     }
 
@@ -47,7 +50,7 @@ internal static class QueueEndpoints
         CheckedQueues queues = new(broker, context.Caller());
         TopicId? id = topic is null ? null : broker.RequireTopic(topic).Id;
         IReadOnlyList<QueueStatus> found = await queues.ListAsync(group, id, context.RequestAborted);
-        return Results.Json(new QueueList([.. found.Select(queue => DetailsOf(queue, queues))]), ApiJson.Context.QueueList);
+        return ApiJson.Answer(new QueueList([.. found.Select(queue => DetailsOf(queue, queues))]));
     }
 
     private static async Task<IResult> CreateAsync(string topic, string group, HttpContext context, IBroker broker)
@@ -69,7 +72,7 @@ internal static class QueueEndpoints
     {
         CheckedQueues queues = new(broker, context.Caller());
         QueueStatus queue = await queues.DescribeAsync(group, broker.RequireTopic(topic), context.RequestAborted);
-        return Results.Json(DetailsOf(queue, queues), ApiJson.Context.QueueDetails);
+        return ApiJson.Answer(DetailsOf(queue, queues));
     }
 
     private static async Task<IResult> DeleteAsync(string topic, string group, HttpContext context, IBroker broker)
@@ -111,14 +114,6 @@ internal static class QueueEndpoints
         Task ToTimeAsync(long start) => queues.ResetToTimeAsync(group, broker.RequireTopic(topic), body.Partition, start, context.RequestAborted);
     }
 
-    private static QueueDetails DetailsOf(QueueStatus queue, CheckedQueues queues)
-    {
-        QueueCounts c = queue.Counts;
-        return new(
-            queue.Topic.Name, queue.Group, c.Ready, c.Held, c.Waiting, c.Rejected, c.Dead, c.Expired, c.Lag(), queue.Warnings,
-            queues.SettingsOf(queue.Group), [.. queue.Partitions.Select(p => DetailsOf(p, p.Counts))]);
-    }
-
-    private static QueuePartitionDetails DetailsOf(QueuePartitionStatus p, QueueCounts c) =>
-        new(p.Partition, p.StartOffset, p.EndOffset, c.Ready, c.Held, c.Waiting, c.Rejected, c.Dead, c.Expired, c.Lag());
+    private static QueueInfo DetailsOf(QueueStatus queue, CheckedQueues queues) =>
+        QueueConversions.Of(QueueDescriptions.Of(queue, queues.SettingsOf(queue.Group)));
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using StreamHouse.Cli.Mirrors;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
@@ -28,7 +29,7 @@ public sealed class MirrorOutputTests
         MirrorsInfo found = Receive(new([], [new("orders", "east", "orders", MirrorState.Promoted, null, partitions)], [], []));
 
         found.Mirrors[0].Partitions.Select(partition => MirrorOutput.IfKnown(partition, partition.StrayOffsets)).ShouldBe(["7", "unknown"]);
-        MirrorJson.Of(found.Mirrors[0])["partitions"]![1]!["sourceOffset"].ShouldBeNull();
+        JsonNode.Parse(JsonOutput.Document(found.Mirrors[0]))!["partitions"]![1]!["sourceOffset"].ShouldBeNull();
     }
 
     [Fact]

@@ -72,6 +72,19 @@ public sealed class NodeApiTests
         leave["put"]!["parameters"]!.AsArray().Select(p => $"{p!["name"]}").ShouldBe(["node", "successor", "force"]);
     }
 
+    [Theory]
+    [InlineData("PartitionLoadInfo", "topic partition agent bytesPerSecond hot")]
+    [InlineData("QueuePartitionInfo", "partition startOffset endOffset ready held waiting rejected dead expired lag")]
+    public async Task OpenApi_requires_the_fields_that_an_answer_always_has(string record, string fields)
+    {
+        await using EmbeddedServer server = await TestSite.Quiet.StartEmbeddedAsync();
+        using HttpClient http = HttpOf(server);
+
+        JsonNode schema = JsonNode.Parse(await http.GetStringAsync("/openapi/v1.json", Ct))!["components"]!["schemas"]![record]!;
+
+        schema["required"]!.AsArray().Select(field => $"{field}").ShouldBe(fields.Split(' '), ignoreOrder: true);
+    }
+
     [Fact]
     public async Task Metrics_leave_out_what_is_out_of_date_without_a_leader()
     {

@@ -1,7 +1,7 @@
 using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Rpc.V1;
 
-namespace StreamHouse.FrontEnds.Grpc.Elasticity;
+namespace StreamHouse.Services.Messages;
 
 /// <summary>Converts loads, plans and waiting children to messages. The protocol's actions have the broker's numbers.</summary>
 internal static class ElasticityMessages

@@ -1,7 +1,7 @@
 using StreamHouse.Contracts.Cluster;
 using V1 = StreamHouse.Rpc.V1;
 
-namespace StreamHouse.FrontEnds.Grpc.Cluster;
+namespace StreamHouse.Services.Messages;
 
 /// <summary>Converts the report about a Raft cluster to gRPC messages.</summary>
 internal static class NodeMessages
