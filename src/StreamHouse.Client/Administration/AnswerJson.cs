@@ -57,7 +57,9 @@ internal static class AnswerJson
         {
             JsonPropertyInfo field = record.CreateJsonPropertyInfo(type, name);
             field.Get = owner => read(property.Get!(owner)!);
-            (field.IsGetNullable, field.IsSetNullable, field.AttributeProvider) = (false, false, source.AttributeProvider);
+            field.IsGetNullable = false;
+            field.IsSetNullable = false;
+            field.AttributeProvider = source.AttributeProvider;
             return field;
         }
     }
