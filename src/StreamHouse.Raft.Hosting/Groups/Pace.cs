@@ -32,6 +32,7 @@ internal sealed class Pace(long group, RaftNode node, GroupContext context, Repl
     private int _period;
     private int _countdown;
     private int _quietTicks;
+    private bool _mayHoldCommit;
 
     private PeerNetwork Network => context.Network;
 
@@ -44,11 +45,18 @@ internal sealed class Pace(long group, RaftNode node, GroupContext context, Repl
     /// <summary>Whether this is a managed replica that is no member as far as it knows.</summary>
     public bool IsJoining => context.IsManaged && !node.Membership.Contains(node.Id);
 
-    /// <summary>Counts a tick of the node, and returns whether the replica takes it.</summary>
-    public bool IsDue() => --_countdown <= 0;
+    /// <summary>The ticks of the node until the replica needs one.</summary>
+    public int TicksUntilDue => _mayHoldCommit ? 1 : Math.Max(1, _countdown);
+
+    /// <summary>Counts ticks of the node, and returns whether the replica takes one.</summary>
+    public bool IsDue(int ticks) => (_countdown -= ticks) <= 0;
 
     /// <summary>Sends a deferred commit with a tick of the node, because the group's own heartbeats are rare. Returns whether there was one.</summary>
-    public bool TryAnnounceCommit() => context.Options.DefersCommits && node.AnnounceCommit();
+    public bool TryAnnounceCommit()
+    {
+        _mayHoldCommit = false;
+        return context.Options.DefersCommits && node.AnnounceCommit();
+    }
 
     public void Tick()
     {
@@ -165,6 +173,7 @@ internal sealed class Pace(long group, RaftNode node, GroupContext context, Repl
         {
             node.Wake();
         }
+        _mayHoldCommit = context.Options.DefersCommits && node.Role == Role.Leader;
         NeedsTicks = node.Leader.IsNone ? node.Membership.IsVoter(node.Id) && ReachesQuorum() : !node.IsQuiesced;
     }
 

@@ -34,6 +34,9 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
 
     public bool NeedsTicks => !IsRemoved && (_pace.NeedsTicks || _requests is { IsEmpty: false });
 
+    /// <summary>The ticks of the node until the replica takes one, or falls asleep.</summary>
+    public int TicksUntilDue => NeedsTicks ? _pace.TicksUntilDue : 1;
+
     /// <summary>Whether the replica is deleted. Work that is still queued for it has no effect.</summary>
     public bool IsRemoved { get; private set; }
 
@@ -150,11 +153,11 @@ internal sealed class Replica(long group, RaftNode node, IStateMachine machine, 
 
     public void OnStored(long write) => node.ReportStored(write);
 
-    /// <summary>Returns false if the group skips this tick of the node.</summary>
-    public bool Tick()
+    /// <summary>Returns false if the group skips these ticks of the node.</summary>
+    public bool Tick(int ticks)
     {
         bool announces = _pace.TryAnnounceCommit();
-        if (!_pace.IsDue())
+        if (!_pace.IsDue(ticks))
         {
             return announces;
         }

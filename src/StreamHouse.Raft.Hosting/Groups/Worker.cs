@@ -45,7 +45,8 @@ internal sealed class Worker
     private long _inboxBytes;
     private volatile int _awakeCount;
     private bool _hasRemoved;
-    private bool _isTickDue;
+    private int _missedTicks;
+    private volatile int _ticksUntilDue = 1;
     private bool _isWaiting;
     private bool _isStopped;
 
@@ -73,6 +74,8 @@ internal sealed class Worker
     public WriteBatch Batch { get; private set; }
 
     public int AwakeCount => _awakeCount;
+
+    private bool IsTickDue => _missedTicks >= _ticksUntilDue;
 
     public int SnapshotAfterBytes => Math.Min(Context.Options.SnapshotAfterBytes, EntryBytesPerNode / Context.Options.Workers / _replicas.Count);
 
@@ -127,7 +130,7 @@ internal sealed class Worker
             {
                 return;
             }
-            isLittle = _inbox.Count <= GuestWorkMax && _inboxBytes <= GuestBytesMax && _changedPeers.Count == 0 && !_isTickDue;
+            isLittle = _inbox.Count <= GuestWorkMax && _inboxBytes <= GuestBytesMax && _changedPeers.Count == 0 && !IsTickDue;
         }
 
         // The state machine of another host may be slow, and would keep a link from reading heartbeats.
@@ -148,12 +151,19 @@ internal sealed class Worker
         Signal();
     }
 
-    /// <summary>Missed ticks do not accumulate, so a late worker reads its messages before its groups can time out.</summary>
+    /// <summary>
+    /// Wakes the worker only if a replica takes this tick. Later ones do not accumulate, so a late worker reads its messages before its groups
+    /// can time out.
+    /// </summary>
     public void Tick()
     {
         lock (_lock)
         {
-            _isTickDue = true;
+            _missedTicks = Math.Min(_missedTicks + 1, _ticksUntilDue);
+            if (!IsTickDue)
+            {
+                return;
+            }
         }
         Signal();
     }
@@ -211,7 +221,7 @@ internal sealed class Worker
     {
         try
         {
-            if (!TryTake(out NodeId?[] changedPeers, out bool isTickDue))
+            if (!TryTake(out NodeId?[] changedPeers, out int ticks))
             {
                 return Timeout.InfiniteTimeSpan;
             }
@@ -226,11 +236,7 @@ internal sealed class Worker
                 _replicas.RemoveAll(static r => r.IsRemoved);
             }
             Array.ForEach(changedPeers, Announce);
-            if (isTickDue)
-            {
-                TickAwakeReplicas();
-            }
-            FinishRound();
+            FinishRound(ticks > 0 ? TickAwakeReplicas(ticks) : _ticksUntilDue);
             ReleaseRound();
             if (_awakeCount == 0 && _round.Capacity > KeptCapacityMax)
             {
@@ -279,7 +285,7 @@ internal sealed class Worker
     {
         lock (_lock)
         {
-            bool waits = _isStopped || (_inbox.Count == 0 && _changedPeers.Count == 0 && !_isTickDue);
+            bool waits = _isStopped || (_inbox.Count == 0 && _changedPeers.Count == 0 && !IsTickDue);
             if (waits)
             {
                 _isWaiting = true;
@@ -288,17 +294,18 @@ internal sealed class Worker
         }
     }
 
-    private bool TryTake(out NodeId?[] changedPeers, out bool isTickDue)
+    private bool TryTake(out NodeId?[] changedPeers, out int ticks)
     {
         lock (_lock)
         {
             if (TryWait())
             {
-                (changedPeers, isTickDue) = ([], false);
+                (changedPeers, ticks) = ([], 0);
                 return false;
             }
             (_round, _inbox, _inboxBytes) = (_inbox, _round, 0);
-            (changedPeers, isTickDue, _isTickDue) = (_changedPeers.Count == 0 ? [] : [.. _changedPeers], _isTickDue, false);
+            changedPeers = _changedPeers.Count == 0 ? [] : [.. _changedPeers];
+            (ticks, _missedTicks) = (_missedTicks, 0);
             _changedPeers.Clear();
             return true;
         }
@@ -354,17 +361,21 @@ internal sealed class Worker
         }
     }
 
-    private void TickAwakeReplicas()
+    /// <summary>Returns the ticks until the next replica is due.</summary>
+    private int TickAwakeReplicas(int ticks)
     {
+        int untilDue = int.MaxValue;
         foreach (Replica replica in _awake)
         {
             replica.IsAwake = replica.NeedsTicks;
-            if (replica.IsAwake && replica.Tick())
+            if (replica.IsAwake && replica.Tick(ticks))
             {
                 Touch(replica);
             }
+            untilDue = replica.IsAwake ? Math.Min(untilDue, replica.TicksUntilDue) : untilDue;
         }
         _awake.RemoveAll(static r => !r.IsAwake);
+        return untilDue;
     }
 
     private Replica Touch(Replica replica)
@@ -377,7 +388,7 @@ internal sealed class Worker
         return replica;
     }
 
-    private void FinishRound()
+    private void FinishRound(int ticksUntilDue)
     {
         foreach (Replica replica in _dirty)
         {
@@ -388,12 +399,14 @@ internal sealed class Worker
                 replica.IsAwake = true;
                 _awake.Add(replica);
             }
+            ticksUntilDue = replica.IsAwake ? Math.Min(ticksUntilDue, replica.TicksUntilDue) : ticksUntilDue;
             if (Batch.SnapshotBytes >= BatchSnapshotBytesMax)
             {
                 HandOverBatch();
             }
         }
         _dirty.Clear();
+        _ticksUntilDue = ticksUntilDue;
         HandOver();
         bool wakes = _awakeCount == 0 && _awake.Count > 0;
         _awakeCount = _awake.Count;

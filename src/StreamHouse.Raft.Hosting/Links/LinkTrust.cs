@@ -14,6 +14,11 @@ internal class LinkTrust(LinkKeys keys)
     private static readonly LinkFailure Unmarked = new(
         LinkFault.Untrusted, "its certificate does not come from a secret. If it has Peers:TlsCertificatePath, this server needs that too");
 
+    // The fastest cipher, for TLS 1.3 and 1.2. Only Linux lets a connection choose it in both versions.
+    private static readonly CipherSuitesPolicy? Ciphers = OperatingSystem.IsLinux()
+        ? new([TlsCipherSuite.TLS_AES_128_GCM_SHA256, TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256])
+        : null;
+
     private volatile LinkKeys _keys = keys;
     private volatile CancellationTokenSource _revoked = new();
 
@@ -55,6 +60,7 @@ internal class LinkTrust(LinkKeys keys)
     public virtual SslClientAuthenticationOptions ForClient(string host, Action<LinkFailure> onRefused) => new()
     {
         TargetHost = "",
+        CipherSuitesPolicy = Ciphers,
         ClientCertificateContext = _keys.Certificate,
         CertificateChainPolicy = NoAuthorities(),
         RemoteCertificateValidationCallback = (_, shown, _, _) => Accepts(shown, onRefused),
