@@ -133,7 +133,7 @@ internal sealed partial class ClusterHost(Surroundings host, SecretFile secret, 
     {
         PeerTls trust = new(secret.DeriveKeys(), tls, host.Log);
         SecretWatch watch = undo.Keep(new SecretWatch(host.Settings.Get<PeerOptions>().SecretPath, secret, trust, TimeProvider.System, host.Log));
-        Peering peering = new(trust, () => watch.Current, host.Logs);
+        Peering peering = new(trust, () => watch.Current!, host.Logs);
         undo.Add(peering.DisposeAsync);
         return peering;
     }

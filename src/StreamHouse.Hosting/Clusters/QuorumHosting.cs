@@ -86,7 +86,14 @@ internal sealed class QuorumHosting(Surroundings host, DataFolder? folder, Liste
 
     private Peering OpenPeerPort(PeerSecret secret, Undo undo)
     {
-        Peering peering = new(new(secret.DeriveKeys(), tls, host.Log), () => secret.Value, host.Logs);
+        string path = host.Settings.Get<PeerOptions>().SecretPath;
+        SecretFile file = path.Length > 0 ? SecretFile.Read(path, isFleet: true) : new(Current: null, Next: null);
+        PeerTls trust = new(file.DeriveKeys(secret.LinkKey), tls, host.Log);
+        if (path.Length > 0)
+        {
+            undo.Keep(new SecretWatch(path, file, trust, TimeProvider.System, host.Log) { StoredKey = secret.LinkKey });
+        }
+        Peering peering = new(trust, () => secret.Value, host.Logs);
         undo.Add(peering.DisposeAsync);
         peering.Listen(Settings.ClusterSettings.PeerPortOf(host.Settings));
         return peering;

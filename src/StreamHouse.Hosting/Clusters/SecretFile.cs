@@ -5,10 +5,10 @@ using StreamHouse.Services.Starting;
 
 namespace StreamHouse.Hosting.Clusters;
 
-/// <summary>The secret of a cluster. It comes from a file, because the metadata needs it first.</summary>
-/// <param name="Current">The text of the file.</param>
+/// <summary>The secret of the servers. A cluster needs this file, because its metadata needs the secret first.</summary>
+/// <param name="Current">The text of the file. Null while a fleet changes from the key in its metadata to its first file.</param>
 /// <param name="Next">The text of the file that will replace it. Null if there is none.</param>
-internal sealed record SecretFile(string Current, string? Next)
+internal sealed record SecretFile(string? Current, string? Next)
 {
     /// <summary>Ends the name of the file with the next secret.</summary>
     public const string NextSuffix = ".next";
@@ -21,14 +21,19 @@ internal sealed record SecretFile(string Current, string? Next)
 
     /// <summary>Reads the files. Their encoding and the white space around a secret do not count.</summary>
     /// <exception cref="StartupException">A file cannot be used.</exception>
-    public static SecretFile Read(string path)
+    public static SecretFile Read(string path, bool isFleet = false)
     {
         // In this order, a rename in between cannot hide the next secret.
         string? next = File.Exists(path + NextSuffix) ? ReadText(path + NextSuffix) : null;
-        return new(ReadText(path), next);
+        return new(isFleet && next is not null && !File.Exists(path) ? null : ReadText(path), next);
     }
 
-    public LinkKeys DeriveKeys() => Next is null ? new(Derive(Current)) : new(Derive(Current), Derive(Next));
+    /// <param name="stored">The key in a fleet's metadata.</param>
+    public LinkKeys DeriveKeys(byte[]? stored = null)
+    {
+        byte[] current = Current is null ? stored! : Derive(Current);
+        return Next is null ? new(current) : new(current, Derive(Next));
+    }
 
     public override string ToString() => nameof(SecretFile);
 

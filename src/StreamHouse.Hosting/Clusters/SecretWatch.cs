@@ -26,7 +26,10 @@ internal sealed partial class SecretWatch : IDisposable
         _timer.Change(ServerTls.CheckInterval, Timeout.InfiniteTimeSpan);
     }
 
-    public string Current => _file.Current;
+    public string? Current => _file.Current;
+
+    /// <summary>The key in a fleet's metadata. Null in a cluster.</summary>
+    public byte[]? StoredKey { get; init; }
 
     public void Dispose() => _timer.Dispose();
 
@@ -44,7 +47,8 @@ internal sealed partial class SecretWatch : IDisposable
     {
         try
         {
-            Use(SecretFile.Read(_path));
+            // Once a fleet has its file, a missing one must not bring back the key that it has replaced.
+            Use(SecretFile.Read(_path, isFleet: _file.Current is null));
             _loggedFault = null;
         }
         catch (StartupException e)
@@ -63,7 +67,7 @@ internal sealed partial class SecretWatch : IDisposable
         {
             return;
         }
-        _trust.Replace((_file = read).DeriveKeys());
+        _trust.Replace((_file = read).DeriveKeys(StoredKey));
         Action<ILogger, string> tell = read.Next is null ? AcceptsOnly : AcceptsNext;
         tell(_log, read.Next is null ? _path : _path + SecretFile.NextSuffix);
     }

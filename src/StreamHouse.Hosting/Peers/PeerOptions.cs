@@ -13,6 +13,6 @@ internal sealed record PeerOptions : TlsSettings
     [Range(0, 65535)]
     public int Port { get; init; } = 50052;
 
-    /// <summary>File with the secret that all servers of a Raft cluster share.</summary>
+    /// <summary>File with the secret that all servers share. A fleet without it uses a key from its metadata.</summary>
     public string SecretPath { get; init; } = "";
 }

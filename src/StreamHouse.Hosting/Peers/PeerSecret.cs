@@ -2,7 +2,6 @@ using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Grpc.Core;
 using StreamHouse.FrontEnds.Grpc.Security;
-using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Logins;
@@ -22,8 +21,8 @@ internal sealed class PeerSecret(AccessControl access)
     /// <summary>The value of the header.</summary>
     public string Value { get; } = Convert.ToHexStringLower(access.Rules.Current.Secret!.Derive("peers"));
 
-    /// <summary>The keys of a fleet's links. The header does not reveal them.</summary>
-    public LinkKeys DeriveKeys() => new(access.Rules.Current.Secret!.Derive("links"));
+    /// <summary>The key of a fleet's links, unless a file replaces it. The header does not reveal it.</summary>
+    public byte[] LinkKey { get; } = access.Rules.Current.Secret!.Derive("links");
 
     /// <summary>Makes endpoints refuse all callers without the secret.</summary>
     public void Guard(IEndpointConventionBuilder endpoints) => endpoints.WithMetadata(new WithoutLogin()).Add(endpoint =>

@@ -42,6 +42,34 @@ public sealed class PeerTlsTests(S3Server s3) : FolderTest, IClassFixture<S3Serv
     }
 
     [Fact]
+    [Long("It starts a fleet of its own.")]
+    public async Task File_replaces_the_key_of_a_running_fleet()
+    {
+        string secret = Path.Combine(Folder, "secret");
+        await File.WriteAllTextAsync($"{secret}.next", "the first secret of this fleet");
+        string database = await PostgresServer.CreateDatabaseAsync();
+        await using ServerProcess agent = await StartAsync(database, "agent", null, $"Peers:SecretPath={secret}");
+        await using ServerProcess api = await StartAsync(database, "api", null, "Role=Api", $"Peers:SecretPath={secret}");
+        await using ServerProcess former = await StartAsync(database, "former", null, "Role=Api");
+        using GrpcChannel withFile = GrpcChannel.ForAddress(api.Grpc);
+        using GrpcChannel withStoredKey = GrpcChannel.ForAddress(former.Grpc);
+        using HttpCalls apiHttp = new(api.Http), formerHttp = new(former.Http);
+        string topic = await withStoredKey.CreateTopicAsync();
+        await formerHttp.UntilLedAsync();
+        await withStoredKey.ProduceAsync(topic, 0, "a");
+
+        File.Move($"{secret}.next", secret);
+        await agent.WaitForLogAsync("now accepts only the secret");
+        await api.WaitForLogAsync("now accepts only the secret");
+
+        await formerHttp.UntilFailingAsync(["agents"]);
+        await agent.WaitForLogAsync("it lacks this cluster's secret");
+        await apiHttp.UntilLedAsync();
+        await withFile.ProduceAsync(topic, 0, "b");
+        (await withFile.FetchAsync(topic, 0, 0)).ShouldBe([(0L, "a"), (1L, "b")]);
+    }
+
+    [Fact]
     public async Task Expired_certificate_ends_the_start()
     {
         using TestAuthority authority = new(Folder, "authority");
