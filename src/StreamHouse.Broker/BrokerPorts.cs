@@ -90,6 +90,9 @@ public sealed record BrokerPorts(
     /// <summary>Returns how long this node's present write to the log of the metadata has taken so far. Null in a fleet.</summary>
     public Func<TimeSpan>? MetadataWriteDuration { get; init; }
 
+    /// <summary>Returns a number that changes with the cluster, the rules and the schemas, or null if it is unknown. Null in a fleet.</summary>
+    public Func<long?>? ReadChangeMark { get; init; }
+
     /// <summary>Exports the metadata. Without it the engine has neither checkpoints nor branches.</summary>
     public ITableExports? Exports { get; init; }
 

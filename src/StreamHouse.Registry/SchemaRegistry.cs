@@ -70,11 +70,11 @@ internal sealed class SchemaRegistry : IAsyncDisposable
     {
         if (_isShared)
         {
-            _following = loops.RepeatAsync(BackgroundLoop.Schemas, static () => PollInterval, PollAsync, _stop.Token);
+            _following = loops.PollAsync(BackgroundLoop.Schemas, PollInterval, _ => Keeper.ReadAsync(), _stop.Token);
         }
 
         // A large registry must not hold up the other topics. Its own requests wait until it is loaded.
-        await Task.WhenAny(PollAsync(_stop.Token), Task.Delay(CatalogKeeper.ReadWaitMax, ct));
+        await Task.WhenAny(LoadAsync(_stop.Token), Task.Delay(CatalogKeeper.ReadWaitMax, ct));
     }
 
     public async ValueTask DisposeAsync()
@@ -87,7 +87,7 @@ internal sealed class SchemaRegistry : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private async Task PollAsync(CancellationToken ct)
+    private async Task LoadAsync(CancellationToken ct)
     {
         try
         {

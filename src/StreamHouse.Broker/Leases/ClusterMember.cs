@@ -209,11 +209,14 @@ internal sealed class ClusterMember : IAsyncDisposable
 
     private async Task FollowUntilStoppedAsync(CancellationToken ct)
     {
+        PollGate polls = new(_ports.ReadChangeMark);
         while (!ct.IsCancellationRequested)
         {
-            await _wake.WaitAsync(_leases.Interval * (0.75 + (_ports.Random.NextDouble() / 2)));
+            TimeSpan interval = _leases.Interval;
+            bool isWoken = await _wake.WaitAsync(interval * (0.75 + (_ports.Random.NextDouble() / 2)));
             ct.ThrowIfCancellationRequested();
-            await FollowAsync(ct);
+            await (isWoken || interval < _options.ScanInterval ? ReadAsync(ct) : polls.RunAsync(ReadAsync, ct));
+            await ApplyViewAsync(ct);
             Scanned?.Invoke();
             if (_moving.IsCompleted)
             {
@@ -223,6 +226,12 @@ internal sealed class ClusterMember : IAsyncDisposable
     }
 
     private async Task FollowAsync(CancellationToken ct)
+    {
+        await ReadAsync(ct);
+        await ApplyViewAsync(ct);
+    }
+
+    private async Task ReadAsync(CancellationToken ct)
     {
         ClusterChanges changes = await _cluster.ReadAsync();
         Guid me = _leadership.Incarnation;
@@ -235,7 +244,11 @@ internal sealed class ClusterMember : IAsyncDisposable
                 Log.ExpiredEnded(_logger, ended.Describe());
             }
         }
-        _peers?.Follow(_cluster.View, me);
+    }
+
+    private async Task ApplyViewAsync(CancellationToken ct)
+    {
+        _peers?.Follow(_cluster.View, _leadership.Incarnation);
         await _topics.ExclusivelyAsync(() => _leases.TakeAsync(ct));
     }
 

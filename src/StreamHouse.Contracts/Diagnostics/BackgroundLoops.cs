@@ -22,6 +22,9 @@ public sealed class BackgroundLoops(Action<BackgroundLoop> count, TimeProvider c
     /// <summary>Fails when an invariant breaks in a loop. An engine sets its own latch.</summary>
     public FailureLatch Latch { get; init; } = new(logger);
 
+    /// <summary>See <see cref="PollGate"/>. Null outside a Raft cluster.</summary>
+    public Func<long?>? ReadChangeMark { get; init; }
+
     /// <summary>
     /// Runs a loop until it returns or is cancelled. After an exception it starts again, a second later. A broken invariant ends it.
     /// </summary>
@@ -77,6 +80,26 @@ public sealed class BackgroundLoops(Action<BackgroundLoop> count, TimeProvider c
                 }
             },
             ct);
+    }
+
+    /// <summary>Repeats a read of the rules or the schemas behind a <see cref="PollGate"/>. The health checks report failures of the metadata.</summary>
+    /// <returns>A task that never fails.</returns>
+    public Task PollAsync(BackgroundLoop loop, TimeSpan interval, Func<CancellationToken, Task> read, CancellationToken ct)
+    {
+        PollGate gate = new(ReadChangeMark);
+        return RepeatAsync(loop, () => interval, TryPollAsync, ct);
+
+        async Task TryPollAsync(CancellationToken stop)
+        {
+            try
+            {
+                await gate.RunAsync(token => read(token).WaitAsync(token), stop);
+            }
+            catch (Exception e) when (e is IOException or BrokerException)
+            {
+                // The next poll tries again.
+            }
+        }
     }
 
     /// <summary>Runs work that cannot start again after an exception.</summary>

@@ -142,7 +142,8 @@ internal sealed class Engine : IAsyncDisposable
         BrokerMetrics metrics = undo.Keep(new BrokerMetrics());
         MetricsCollector collector = undo.Keep(new MetricsCollector(metrics));
         stores.Observe?.Invoke(metrics);
-        BackgroundLoops loops = new(metrics.BackgroundLoopFailed, clock, logs.CreateLogger<BackgroundLoops>());
+        Func<long?>? readChangeMark = host.Node is { } told ? told.ReadChangeMark : null;
+        BackgroundLoops loops = new(metrics.BackgroundLoopFailed, clock, logs.CreateLogger<BackgroundLoops>()) { ReadChangeMark = readChangeMark };
         AccessControl access = new(
             stores.Access, settings.Get<SecurityOptions>(), settings.Get<LimitOptions>(), metrics.Meter, clock,
             logs.CreateLogger("StreamHouse.Security"));
@@ -183,6 +184,7 @@ internal sealed class Engine : IAsyncDisposable
             HasParkedObjects = quorum?.HasParkedObjects,
             ClusterSize = host.Node is { } node ? node.MeasureCluster : null,
             Nodes = host.Node?.Admin,
+            ReadChangeMark = readChangeMark,
             MetadataWriteDuration = host.Node is { } writing ? writing.MeasureWrite : null,
 
             // A host with a clock of its own moves it on purpose.
@@ -192,7 +194,7 @@ internal sealed class Engine : IAsyncDisposable
         tracer?.Topics = broker.Topics;
         undo.Add(broker.DisposeAsync);
         quorum?.OnStarted(broker);
-        loops = new(metrics.BackgroundLoopFailed, clock, logs.CreateLogger<BackgroundLoops>()) { Latch = broker.Latch };
+        loops = new(metrics.BackgroundLoopFailed, clock, logs.CreateLogger<BackgroundLoops>()) { Latch = broker.Latch, ReadChangeMark = readChangeMark };
         await registry.StartAsync(loops, ct);
         if (stores.Objects is IBucket bucket)
         {

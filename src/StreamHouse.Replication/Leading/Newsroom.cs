@@ -16,8 +16,11 @@ internal sealed class Newsroom(long term, NodeTasks tasks)
 
     private readonly Lock _lock = new();
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TaskCompletionSource _changedOrMarked = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ClusterNews _news = new(term, 0, null, null);
     private long _publishedAt;
+    private long _mark = term << 32;
+    private (long At, TimeSpan Left) _firstSession = (tasks.Clock.GetTimestamp(), TimeSpan.Zero);
 
     /// <summary>Returns <see cref="ClusterNews.MajorityTime"/>.</summary>
     public Func<DateTimeOffset?>? ReadTime { get; set; }
@@ -35,6 +38,26 @@ internal sealed class Newsroom(long term, NodeTasks tasks)
             Invariant.Check(!_changed.Task.IsCompleted, "Each piece of news wakes its own waiters.");
             _changed.SetResult();
             _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            WakeMarked();
+        }
+    }
+
+    /// <summary>Changes <see cref="ClusterNews.Mark"/>.</summary>
+    public void NoteChange()
+    {
+        lock (_lock)
+        {
+            _mark++;
+            WakeMarked();
+        }
+    }
+
+    /// <summary>Notes the time until the first session expires. That changes no row, so only a poll finds it.</summary>
+    public void NoteExpiry(TimeSpan left)
+    {
+        lock (_lock)
+        {
+            _firstSession = (tasks.Clock.GetTimestamp(), left);
         }
     }
 
@@ -44,7 +67,9 @@ internal sealed class Newsroom(long term, NodeTasks tasks)
         Task changed;
         lock (_lock)
         {
-            changed = _news.Number > known ? Task.CompletedTask : _changed.Task;
+            changed = _news.Number > known || HasOldMark(signal) ? Task.CompletedTask
+                : signal.KnownMark is null ? _changed.Task
+                : _changedOrMarked.Task;
         }
         using CancellationTokenSource late = new(WaitMax, tasks.Clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, ct, tasks.Stopping);
@@ -52,10 +77,24 @@ internal sealed class Newsroom(long term, NodeTasks tasks)
         DateTimeOffset? time = ReadTime?.Invoke();
         lock (_lock)
         {
-            return tasks.Stopping.IsCancellationRequested ? throw NodeUnavailableException.NotLeader()
-                : _news.Number > known ? _news with { MajorityTime = time }
-                : new(term, known, null, null) { MajorityTime = time };
+            if (tasks.Stopping.IsCancellationRequested)
+            {
+                throw NodeUnavailableException.NotLeader();
+            }
+
+            // A process without a mark polls, and waits here for a whole second. So a series of changes causes no series of calls.
+            bool mayExpire = _firstSession.Left - tasks.Clock.GetElapsedTime(_firstSession.At) < HeardMark.Lifetime;
+            ClusterNews news = _news.Number > known ? _news : new(term, known, null, null);
+            return news with { MajorityTime = time, Mark = mayExpire || HasOldMark(signal) ? null : _mark };
         }
+    }
+
+    private bool HasOldMark(NodeSignal signal) => signal.KnownMark is { } mark && mark != _mark;
+
+    private void WakeMarked()
+    {
+        _changedOrMarked.SetResult();
+        _changedOrMarked = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
     private static NodeReport Essence(NodeReport node) => node with

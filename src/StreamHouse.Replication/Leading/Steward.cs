@@ -55,7 +55,9 @@ internal sealed class Steward(
 
     private async Task<TimeSpan> StepAsync(CancellationToken ct)
     {
-        (Roster stored, bool isSetBack) = await file.ReadAsync(static s => (RosterSql.Read(s), NewLeaderSql.IsClockSetBack(s)), ct);
+        (Roster stored, bool isSetBack, TimeSpan untilExpiry) = await file.ReadAsync(
+            static s => (RosterSql.Read(s), NewLeaderSql.IsClockSetBack(s), ReadTimeUntilExpiry(s)), ct);
+        news.NoteExpiry(untilExpiry);
         (GroupStatus raft, _) = await PublishAsync(stored);
         if (isSetBack)
         {
@@ -70,6 +72,9 @@ internal sealed class Steward(
         }
         return raft.IsJoint || raft.Learners.Any(n => _seats.Plan!.Voters.Contains(n.Value)) ? BusyInterval : IdleInterval;
     }
+
+    private static TimeSpan ReadTimeUntilExpiry(SqlSession session) =>
+        session.Scalar($"SELECT min(expires_at) - {session.Dialect.Now} FROM sessions") is { } left ? TimeSpan.FromMilliseconds(left) : TimeSpan.MaxValue;
 
     private void WakeRepairAfterChange(IReadOnlyDictionary<int, NodeStatus> nodes)
     {

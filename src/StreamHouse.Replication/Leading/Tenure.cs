@@ -31,6 +31,7 @@ internal sealed class Tenure
         _rollCall = new(parts.Book, tasks.Clock);
         _nodes = new(sql, parts.Greeter, _rollCall, tasks);
         _news = new(term, tasks);
+        sql.PolledChanged = _news.NoteChange;
         _repair = new(parts.Tables.File, sql, parts.Copies, parts.Book, _rollCall.List, tasks);
         _steward = new(parts.Group, parts.Tables.File, sql, parts.Book, _rollCall, _repair, _news, tasks);
         _steward.Start();

@@ -34,6 +34,8 @@ internal sealed class NodeParts
     /// <summary>See <see cref="ClusterNews.MajorityTime"/>.</summary>
     public HeardClock MajorityTime { get; }
 
+    public HeardMark Mark { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = new(null, 0);
+
     public NodeCalls Calls { get; }
 
     public Greeter Greeter { get; }

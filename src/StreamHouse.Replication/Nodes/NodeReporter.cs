@@ -38,8 +38,11 @@ internal sealed class NodeReporter(NodeParts node, MetadataReplica? replica)
             Time = node.Tasks.Clock.GetUtcNow(),
             KnownTerm = _known.Term,
             KnownNumber = _known.Number,
+            KnownMark = node.Mark.Value,
         };
+        long askedAt = node.Tasks.Clock.GetTimestamp();
         ClusterNews news = await node.Leader.AskAsync<ClusterNews>(Report, signal, ct);
+        node.Mark = new(news.Mark, askedAt);
         node.MajorityTime.Hear(news.MajorityTime);
         book.Kept.Learn(news.Kept);
         if (news is { Roster: { } roster, Report: { } report })

@@ -58,6 +58,9 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
     /// <summary>See <see cref="BrokerPorts.MetadataWriteDuration"/>.</summary>
     public TimeSpan MeasureWrite() => _replica?.WriteDuration ?? TimeSpan.Zero;
 
+    /// <summary>See <see cref="BrokerPorts.ReadChangeMark"/>.</summary>
+    public long? ReadChangeMark() => _parts.Mark.Read(_parts.Ports.Clock);
+
     /// <summary>Completes with the cause when the node cannot continue. The process must then end.</summary>
     public Task<Exception> Failed => _failed.Task;
 

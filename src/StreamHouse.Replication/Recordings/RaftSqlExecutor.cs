@@ -33,6 +33,9 @@ internal sealed class RaftSqlExecutor : ISqlExecutor
         tasks.Run("writer", RunAsync);
     }
 
+    /// <summary>Called when a committed recording has a statement that <see cref="StatementText.IsPolled"/>.</summary>
+    public Action? PolledChanged { get; set; }
+
     /// <summary>Never completes. A failed file stops the Raft host.</summary>
     public Task<Exception> Failed { get; } = new TaskCompletionSource<Exception>().Task;
 
@@ -144,6 +147,10 @@ internal sealed class RaftSqlExecutor : ISqlExecutor
         // A recording without statements is proposed too. Its results are true only if no other leader has changed the tables.
         Invariant.Check(recording is not null || batch.Count == 0, "No write runs on tables that another leader has changed.");
         Exception? failure = recording is null ? NodeUnavailableException.NotLeader() : await ProposeAsync(recording.Encode(), ct);
+        if (failure is null && recording!.Statements.Any(static statement => statement.Text.IsPolled))
+        {
+            PolledChanged?.Invoke();
+        }
         foreach ((SqlWork work, Exception? refusal) in batch)
         {
             if ((failure ?? refusal) is { } error)

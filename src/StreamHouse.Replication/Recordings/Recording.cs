@@ -113,6 +113,11 @@ internal sealed record StatementText(string Sql, string[] Names)
     public bool IsDefinition { get; } = Sql.AsSpan().TrimStart() is var text
         && (text.StartsWith("CREATE ", StringComparison.Ordinal) || text.StartsWith("ALTER ", StringComparison.Ordinal)
             || text.StartsWith("DROP ", StringComparison.Ordinal));
+
+    /// <summary>Whether it raises a version that all servers poll: that of the cluster, of the rules or of the schemas.</summary>
+    public bool IsPolled => Sql.StartsWith("UPDATE membership ", StringComparison.Ordinal)
+        || Sql.StartsWith("UPDATE access_version ", StringComparison.Ordinal)
+        || Sql.StartsWith("UPDATE registry ", StringComparison.Ordinal);
 }
 
 /// <summary>One execution of a statement.</summary>

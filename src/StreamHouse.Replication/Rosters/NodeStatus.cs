@@ -25,6 +25,9 @@ internal sealed record NodeSignal(int Id, Guid Run, ClusterShape Shape)
     public long KnownTerm { get; init; }
 
     public long KnownNumber { get; init; }
+
+    /// <summary>The <see cref="ClusterNews.Mark"/> of the last reply. The leader replies as soon as it is outdated.</summary>
+    public long? KnownMark { get; init; }
 }
 
 /// <summary>What the leader tells all processes. Roster and report are null if the process has them already.</summary>
@@ -32,6 +35,9 @@ internal sealed record ClusterNews(long Term, long Number, Roster? Roster, Nodes
 {
     /// <summary>The time that the clocks of most live nodes have reached. Null while the leader hears too few, and from an older program.</summary>
     public DateTimeOffset? MajorityTime { get; init; }
+
+    /// <summary>Stays the same while the cluster, the rules and the schemas do. Null if the process must poll them, and from an older program.</summary>
+    public long? Mark { get; init; }
 
     /// <summary>See <see cref="KeptEntries"/>. Null from an older program.</summary>
     public IReadOnlyDictionary<int, long>? Kept { get; init; }

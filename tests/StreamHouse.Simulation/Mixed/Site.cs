@@ -119,6 +119,7 @@ internal sealed class Site(SimRegions all, SimRegion region, IReadOnlySet<Featur
             Replicas = machine.CreateReplicaHost(machine.Options.Tick),
             ClusterSize = machine.Node!.MeasureCluster,
             Nodes = machine.Node.Admin,
+            ReadChangeMark = machine.Node.ReadChangeMark,
             Exports = new TableExports(machine.Node.ReadOwnFileAsync, key: null, ports.Clock) { LeadsMetadata = () => machine.Node.LeadsMetadata },
         };
         return node;

@@ -29,6 +29,7 @@ internal sealed class RaftEngines : Scenario
                 Replicas = machine.CreateReplicaHost(machine.Options.Tick),
                 ClusterSize = machine.Node!.MeasureCluster,
                 Nodes = machine.Node.Admin,
+                ReadChangeMark = machine.Node.ReadChangeMark,
                 MetadataWriteDuration = () => machine.Folder.ReportedWriteDuration,
             };
         }
