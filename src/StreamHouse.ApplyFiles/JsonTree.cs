@@ -37,7 +37,7 @@ internal ref struct JsonTree
         }
         catch (JsonException e)
         {
-            int line = JsonText.PlaceOf(e, tree._bytes).Line;
+            int line = JsonText.LineOf(e);
             string? slip = OddSpaces.FindInLayout(text.Split('\n').ElementAtOrDefault(line - 1) ?? "");
             throw new FileMistake(line, slip ?? $"This is not valid JSON. {JsonText.Explain(e)}");
         }

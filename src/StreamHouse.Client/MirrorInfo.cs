@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using StreamHouse.Client.Administration;
 
 namespace StreamHouse.Client;
 
@@ -76,6 +77,7 @@ public sealed record MirrorInfo(string Topic, string Link, string Source, Mirror
     public bool IsForced { get; init; }
 
     /// <summary>What a promotion loses or has lost besides the lag. A planned promotion without warnings has lost nothing.</summary>
+    [OmittedWhenEmpty]
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
     /// <summary>The known offsets that are still to copy, in all partitions.</summary>
@@ -91,6 +93,7 @@ public sealed record MirrorInfo(string Topic, string Link, string Source, Mirror
     public int PartitionCount { get; init; }
 
     /// <summary>In order. Empty in a list of topics.</summary>
+    [OmittedWhenEmpty]
     public IReadOnlyList<MirrorPartitionInfo> Partitions { get; init; } = [];
 
     /// <summary>Whether a partition has stopped. That state hides a planned promotion, which may have sealed the source.</summary>
@@ -115,6 +118,7 @@ public sealed record RegionLinkInfo(string Topic, string Link, string Merge, Mir
     public int PartitionCount { get; init; }
 
     /// <summary>In order, with the offsets of the other region. Empty in a list of topics.</summary>
+    [OmittedWhenEmpty]
     public IReadOnlyList<MirrorPartitionInfo> Partitions { get; init; } = [];
 }
 

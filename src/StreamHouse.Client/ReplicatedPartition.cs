@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using StreamHouse.Client.Administration;
 
 namespace StreamHouse.Client;
 
@@ -78,6 +79,7 @@ public sealed record ReplicatedPartition(
     [property: JsonPropertyName("underReplicated")] bool IsUnderReplicated, IReadOnlyList<PartitionReplica> Replicas)
 {
     /// <summary>The agents that a rollback would return to. Empty if there is no move to undo.</summary>
+    [OmittedWhenEmpty]
     public IReadOnlyList<string> FormerAgents { get; init; } = [];
 
     /// <summary>The number of wanted replicas.</summary>

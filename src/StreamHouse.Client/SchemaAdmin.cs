@@ -287,7 +287,7 @@ public sealed class SchemaAdmin
         catch (StreamHouseException e) when (e.InnerException is RpcException { StatusCode: StatusCode.Unimplemented } unknown && !e.IsResponse)
         {
             throw new StreamHouseException(
-                StreamHouseErrorCode.Protocol, $"The server has no schema registry. Upgrade it, or check the address. {unknown.Status.Detail}", inner: e);
+                StreamHouseErrorCode.Protocol, $"The server has no schema registry. Check the address. {unknown.Status.Detail}", inner: e);
         }
     }
 }

@@ -9,6 +9,12 @@ namespace StreamHouse.Contracts;
 /// <summary>The state of a server.</summary>
 public interface IServerInfo
 {
+    /// <summary>The usual period of <see cref="MeasureCostAsync"/>, in hours.</summary>
+    const int CostHoursDefault = 24;
+
+    /// <summary>The longest one. Older usage is deleted.</summary>
+    const int CostHoursMax = 31 * 24;
+
     /// <summary>The id of this run of the process, as in its leases.</summary>
     Guid Incarnation { get; }
 
@@ -45,9 +51,9 @@ public interface IServerInfo
     LagSamples ReadLagHistory(string group, IReadOnlyList<TopicPartition> partitions, Predicate<TopicId> counts);
 
     /// <summary>Reports what each topic of this server's agent group costs.</summary>
-    /// <param name="hours">Full hours to count besides the current one: 1 to <see cref="CostReport.HoursMax"/>.</param>
+    /// <param name="hours">Full hours to count besides the current one: 1 to <see cref="IServerInfo.CostHoursMax"/>.</param>
     /// <param name="ct">Cancels the call.</param>
-    Task<CostReport> MeasureCostAsync(int hours, CancellationToken ct);
+    Task<Client.CostInfo> MeasureCostAsync(int hours, CancellationToken ct);
 }
 
 /// <summary>Limits and defaults of a server.</summary>

@@ -1,19 +1,34 @@
+using System.Collections;
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using StreamHouse.Client.Administration;
 
 namespace StreamHouse.FrontEnds.Http;
 
-/// <summary>The serialization of <see cref="HttpJson"/>, with quotes and letters unescaped, because people read the responses too.</summary>
+/// <summary>Reads and writes the API's documents, among them the client's records. Quotes and letters are not escaped, because people read them.</summary>
 internal static class ApiJson
 {
-    private static readonly Lazy<JsonSerializerOptions> AnswerOptions =
-        new(() => new(AnswerJson.NewOptions()) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull });
+    public static JsonSerializerOptions Options { get; } = CreateOptions();
 
-    public static HttpJson Context { get; } =
-        new(new JsonSerializerOptions(HttpJson.Default.Options) { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping });
+    public static IResult Answer(object record, int? statusCode = null) => Results.Json(record, Options, statusCode: statusCode);
 
-    /// <summary>Answers with one of the client's records, so that HTTP, .NET and streamctl have one shape.</summary>
-    public static IResult Answer(object record) => Results.Json(record, AnswerOptions.Value);
+    public static bool IsOmittedWhenEmpty(JsonPropertyInfo field) =>
+        field.AttributeProvider?.IsDefined(typeof(OmittedWhenEmptyAttribute), inherit: false) == true;
+
+    private static JsonSerializerOptions CreateOptions()
+    {
+        JsonSerializerOptions options = AnswerJson.AddTo(new(HttpJson.Default.Options) { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping });
+        options.TypeInfoResolverChain[^1] = options.TypeInfoResolverChain[^1].WithAddedModifier(OmitEmptyLists);
+        options.MakeReadOnly();
+        return options;
+    }
+
+    private static void OmitEmptyLists(JsonTypeInfo record)
+    {
+        foreach (JsonPropertyInfo field in record.Properties.Where(IsOmittedWhenEmpty))
+        {
+            field.ShouldSerialize = static (_, list) => list is not ICollection { Count: 0 };
+        }
+    }
 }

@@ -79,7 +79,7 @@ internal static class HttpApi
         {
             json.SerializerOptions.TypeInfoResolverChain.Insert(0, HttpJson.Default);
             InsightJson.WithNames(json.SerializerOptions).TypeInfoResolverChain.Insert(1, InsightJson.Default);
-            AnswerJson.AddTo(json.SerializerOptions).NumberHandling = ApiJson.Context.Options.NumberHandling;
+            AnswerJson.AddTo(json.SerializerOptions).NumberHandling = ApiJson.Options.NumberHandling;
         });
         services.AddOpenApi("v1", o => o.AddSchemaTransformer(new ServiceDescriptions()).AddDocumentTransformer((document, _, _) =>
         {

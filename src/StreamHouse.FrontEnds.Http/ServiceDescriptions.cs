@@ -24,7 +24,8 @@ internal sealed class ServiceDescriptions : IOpenApiSchemaTransformer
         // An answer leaves out null. The constructors of the client's records do not show that.
         if (context.JsonTypeInfo is { Kind: JsonTypeInfoKind.Object } record && record.Type.Assembly == typeof(Client.NodeInfo).Assembly)
         {
-            schema.Required = record.Properties.Where(field => !field.IsGetNullable).Select(field => field.Name).ToHashSet();
+            schema.Required = record.Properties.Where(field => !field.IsGetNullable && !ApiJson.IsOmittedWhenEmpty(field))
+                .Select(field => field.Name).ToHashSet();
         }
 
         // A schema with an id is shared by all properties of its type. Their descriptions go next to the reference.

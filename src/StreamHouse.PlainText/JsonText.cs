@@ -32,79 +32,17 @@ internal static class JsonText
 
     /// <summary>Returns the parser's reason, without its advice for programmers and its positions that count from 0.</summary>
     public static string Explain(JsonException error) =>
-        CommonCause(error) ?? error.Message.Split([" Path: ", " LineNumber: "], StringSplitOptions.None)[0];
+        error.Message.Split([" Change the reader options.", " Path: ", " LineNumber: "], StringSplitOptions.None)[0];
 
-    /// <summary>Returns the cause and the place of an error. It quotes nothing, so it suits records that may have masks.</summary>
-    public static string Describe(JsonException error, ReadOnlySpan<byte> json)
-    {
-        if (error.Message.Contains("any JSON tokens", StringComparison.Ordinal) && json.Contains((byte)'/'))
-        {
-            return "It has only a comment.";
-        }
-        string cause = CommonCause(error) ?? error.Message switch
-        {
-            var text when text.Split("maximum configured depth of ") is [_, var rest] => $"It is nested beyond the depth of {rest.Split(' ')[0]}.",
-            var text when text.StartsWith("Duplicate", StringComparison.Ordinal) => "It repeats a name in an object.",
-            var text when text.Contains("after a single JSON value", StringComparison.Ordinal) => "More text follows the end of the value.",
-            var text when text.Contains("after a property name", StringComparison.Ordinal) => "A colon is missing after a name.",
-            var text when text.Contains("start of a property name", StringComparison.Ordinal) => "A name in double quotes is missing.",
-            var text when text.Contains("within a JSON string", StringComparison.Ordinal) => "A string has a line break or a tab, or lacks its end.",
-            var text when text.Contains("end of data", StringComparison.Ordinal) => "It ends too early.",
-            var text when text.Contains("number", StringComparison.Ordinal) => "A number is not written as 1234.5.",
-            _ => "A value is missing, or a text lacks its double quotes.",
-        };
-        if (error.LineNumber is null || TextInput.IsBlank(json))
-        {
-            return cause;
-        }
-        (int line, int column) = PlaceOf(error, json);
-        return json.TrimEnd("\r\n"u8).Contains((byte)'\n') ? $"{cause} See line {line}, column {column}." : $"{cause} See column {column}.";
-    }
+    /// <summary>Returns the reason and the place of an error. The reason can quote the input.</summary>
+    public static string Describe(JsonException error) => $"{Explain(error)} {PlaceOf(error)}".TrimEnd();
 
-    /// <summary>Returns the line and the column of an error, from 1. The parser notices a wrong or a missing comma only at the next token.</summary>
-    public static (int Line, int Column) PlaceOf(JsonException error, ReadOnlySpan<byte> json)
-    {
-        int offset = 0;
-        for (long line = 0; line < error.LineNumber && json[offset..].IndexOf((byte)'\n') is >= 0 and var end; line++)
-        {
-            offset += end + 1;
-        }
-        ReadOnlySpan<byte> before = json[..(int)Math.Min(json.Length, offset + (error.BytePositionInLine ?? 0))];
-        ReadOnlySpan<byte> tokens = WithoutLastComments(before);
-        if (error.Message.Contains("trailing comma", StringComparison.Ordinal) && tokens is [.., (byte)','])
-        {
-            before = tokens[..^1];
-        }
-        else if (error.Message.Contains("invalid after a value", StringComparison.Ordinal) || before.Length == json.Length)
-        {
-            before = tokens;
-        }
-        return (before.Count((byte)'\n') + 1, Encoding.UTF8.GetCharCount(before[(before.LastIndexOf((byte)'\n') + 1)..]) + 1);
-    }
+    /// <summary>Returns a sentence with the place of an error. Empty if it has none.</summary>
+    public static string PlaceOf(JsonException error) =>
+        error.BytePositionInLine is { } position ? $"See line {LineOf(error)}, position {position + 1}." : "";
 
-    private static ReadOnlySpan<byte> WithoutLastComments(ReadOnlySpan<byte> json)
-    {
-        json = json.TrimEnd(" \t\r\n"u8);
-        while (json.LastIndexOf((byte)'\n') is >= 0 and var end && json[end..].TrimStart(" \t\n"u8).StartsWith("//"u8))
-        {
-            json = json[..end].TrimEnd(" \t\r\n"u8);
-        }
-        return json;
-    }
-
-    private static string? CommonCause(JsonException error) => error.Message switch
-    {
-        var text when text.Contains("trailing comma", StringComparison.Ordinal) => "A comma stands before a closing bracket.",
-        var text when text.Contains("depth to be zero", StringComparison.Ordinal) => "It ends before its closing bracket.",
-        var text when text.Contains("any JSON tokens", StringComparison.Ordinal) => "It is empty.",
-        var text when text.Contains("escapable character", StringComparison.Ordinal) => @"Write a backslash in a string twice, as in C:\\data.",
-        ['\'', '`', '\'', ..] => "It has a backtick. Remove the fence of the Markdown block.",
-        ['\'', '0', 'x', 'C', '2', ..] => "It has a non-breaking space or another special character outside a string.",
-        ['\'', '/' or '#', '\'', ..] => "A comment is not allowed here.",
-        ['\'', '\'', '\'', ..] or ['\'', '0', 'x', 'E', '2', ..] => "Strings and names need straight double quotes.",
-        var text when text.Contains("invalid after a value", StringComparison.Ordinal) => "A comma or a closing bracket is missing.",
-        _ => null,
-    };
+    /// <summary>Returns the line of an error, from 1.</summary>
+    public static int LineOf(JsonException error) => (int)(error.LineNumber ?? 0) + 1;
 
     private static bool TryRead(ReadOnlySpan<byte> escape, out Rune rune, out int read)
     {

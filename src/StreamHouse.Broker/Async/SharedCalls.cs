@@ -1,4 +1,4 @@
-using StreamHouse.Contracts.Threading;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Broker.Async;
 
@@ -33,7 +33,7 @@ internal sealed class SharedCalls<TRequest, TResult>(Func<IReadOnlyList<TRequest
 
     private async Task CallAllAsync()
     {
-        await SharedThread.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         while (HasWaiting())
         {
             List<(TRequest Request, TaskCompletionSource<TResult> Result)>? taken = null;

@@ -1,3 +1,4 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts.Cluster;
 
 namespace StreamHouse.Broker.Cluster;

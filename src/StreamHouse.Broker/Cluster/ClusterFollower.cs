@@ -1,7 +1,7 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
-using StreamHouse.Contracts.Threading;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Broker.Cluster;
 
@@ -108,7 +108,7 @@ internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock, s
 
     private async Task TryReadAsync(Func<Task> apply, TaskCompletionSource enough)
     {
-        await SharedThread.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         try
         {
             await ReadSoonAsync();
@@ -179,7 +179,7 @@ internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock, s
 
     private async Task ReadAllAsync(TaskCompletionSource<ClusterChanges>? read)
     {
-        await SharedThread.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         while (read is not null)
         {
             try

@@ -1,8 +1,11 @@
 using System.Collections.Immutable;
 using StreamHouse.Broker.Durabilities;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
+using PartitionAssignment = StreamHouse.Contracts.Cluster.PartitionAssignment;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Broker.Cluster;
 
@@ -22,7 +25,7 @@ internal sealed record ClusterState(ClusterView View, ImmutableDictionary<TopicP
     public ClusterReport Describe(IReadOnlyList<ClusterNode> sessions)
     {
         List<Lease> leases = [.. View.Leases.Where(l => !IsShard(l))];
-        ILookup<Guid?, NamedPartition> led = leases.ToLookup(l => l.Holder, NameOf);
+        ILookup<Guid?, Client.TopicPartition> led = leases.ToLookup(l => l.Holder, NameOf);
         ILookup<Guid?, Lease> shards = View.Leases.Where(IsShard).ToLookup(l => l.Holder);
         HashSet<Guid?> wanted = [.. leases.Select(l => Marks[l.Partition].Next?.Incarnation)];
         return new ClusterReport(
@@ -98,7 +101,7 @@ internal sealed record ClusterState(ClusterView View, ImmutableDictionary<TopicP
     // The partitions of hidden topics are the shards of consumer groups.
     private bool IsShard(Lease lease) => View.Topics[lease.Partition.Topic].IsHidden;
 
-    private NamedPartition NameOf(Lease lease) => new(View.Topics[lease.Partition.Topic].Name, lease.Partition.Partition);
+    private Client.TopicPartition NameOf(Lease lease) => new(View.Topics[lease.Partition.Topic].Name, lease.Partition.Partition);
 
     private PartitionAssignment Describe(Lease lease)
     {

@@ -61,16 +61,16 @@ internal sealed class ClusterTimeline(DateTimeOffset since)
         }
 
         // A process can miss the views in between. If a partition was active and its leader still runs, that leader has released it.
-        bool isHandOver = last.State == AssignmentState.Moving
+        bool isHandOver = last.State == Client.AssignmentState.Moving
             || (before.LeaderOf(lease.Partition).Node is { } former && after.Find(former.Incarnation) is not null);
         if (!isHandOver || from != leader.AgentId)
         {
             TimelineEvent change = new(now, isHandOver ? TimelineKind.HandOver : TimelineKind.TakeOver, leader.AgentId) { From = from };
-            Add(change, new NamedPartition(topic, lease.Partition.Partition));
+            Add(change, new Client.TopicPartition(topic, lease.Partition.Partition));
         }
     }
 
-    private void Add(TimelineEvent change, NamedPartition partition)
+    private void Add(TimelineEvent change, Client.TopicPartition partition)
     {
         int index = FindSame(change);
         if (index < 0)

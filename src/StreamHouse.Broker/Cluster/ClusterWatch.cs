@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Cluster;
+using ClusterEvent = StreamHouse.Contracts.Cluster.ClusterEvent;
 
 namespace StreamHouse.Broker.Cluster;
 

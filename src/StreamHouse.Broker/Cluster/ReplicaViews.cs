@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Cluster;
 
 namespace StreamHouse.Broker.Cluster;
@@ -63,14 +64,14 @@ internal static class ReplicaViews
             }
             bool isNew = moves && isWanted && !replicas.Previous.Contains(id);
             bool lags = replicas.Lagging.Contains(id);
-            ReplicaRole role = id switch
+            PartitionRole role = id switch
             {
-                _ when leads => ReplicaRole.Leader,
-                _ when view.FindServerOf(id) is null => ReplicaRole.Offline,
-                _ when isNew && lags => ReplicaRole.Learner,
-                _ => ReplicaRole.Follower,
+                _ when leads => PartitionRole.Leader,
+                _ when view.FindServerOf(id) is null => PartitionRole.Offline,
+                _ when isNew && lags => PartitionRole.Learner,
+                _ => PartitionRole.Follower,
             };
-            described.Add(new ReplicaInfo(holder, role, leads || (leader is not null && role == ReplicaRole.Follower && !lags))
+            described.Add(new ReplicaInfo(holder, role, leads || (leader is not null && role == PartitionRole.Follower && !lags))
             {
                 // A wiped server that gets its replica back is missing from the partition, and no addition to it.
                 IsAdding = isNew && !replicas.Previous.Any(former => view.FindHolder(former)?.NodeId == holder.NodeId),
@@ -90,8 +91,8 @@ internal static class ReplicaViews
         {
             return "It waits for the servers that will hold its replicas.";
         }
-        ReplicaInfo[] voters = [.. partition.Replicas.Where(r => r.Role != ReplicaRole.Learner)];
-        string[] missing = [.. voters.Where(r => r.Role == ReplicaRole.Offline)
+        ReplicaInfo[] voters = [.. partition.Replicas.Where(r => r.Role != PartitionRole.Learner)];
+        string[] missing = [.. voters.Where(r => r.Role == PartitionRole.Offline)
             .Select(r => r.Holder.State == HolderState.Lost ? $"the former folder of {r.Holder.AgentId}" : r.Holder.AgentId)];
         return missing.Length * 2 < voters.Length
             ? "Its replicas are electing a leader. If that lasts, check their logs and the network between their peer ports."
@@ -100,7 +101,7 @@ internal static class ReplicaViews
     }
 
     public static string ExplainMove(PartitionReplicas partition) =>
-        partition.Replicas.FirstOrDefault(r => r is { IsRemoving: false, Role: ReplicaRole.Offline }) is { } stopped
+        partition.Replicas.FirstOrDefault(r => r is { IsRemoving: false, Role: PartitionRole.Offline }) is { } stopped
             ? $"The move of its replicas waits for '{stopped.Holder.AgentId}', which is offline."
             : $"Its replicas move to {string.Join(", ", partition.Replicas.Where(r => !r.IsRemoving).Select(r => r.Holder.AgentId))}.";
 }

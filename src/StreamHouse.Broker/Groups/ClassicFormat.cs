@@ -1,5 +1,6 @@
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Groups;
 
@@ -32,6 +33,8 @@ internal static class ClassicFormat
             .OfType<TopicAssignment>().OrderBy(t => t.Name, StringComparer.Ordinal),
     ];
 
-    public static byte[] WriteAssignment(IEnumerable<TopicPartition> partitions, ITopicCatalog topics) =>
-        ConsumerProtocol.WriteAssignment(ByTopic(partitions, topics));
+    public static byte[] WriteAssignment(IEnumerable<TopicPartition> partitions, ITopicCatalog topics) => Write(ByTopic(partitions, topics));
+
+    public static byte[] Write(IEnumerable<TopicAssignment> topics) =>
+        ConsumerProtocol.WriteAssignment(topics.Select(static topic => (topic.Name, topic.Partitions.ToList())));
 }

@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Assigning;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Groups;
 

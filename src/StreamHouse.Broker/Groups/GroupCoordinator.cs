@@ -6,6 +6,7 @@ using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Queues;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Groups;
 

@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Groups;
 

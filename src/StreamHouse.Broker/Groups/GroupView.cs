@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Assigning;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Groups;
 
@@ -49,7 +50,7 @@ internal static class GroupView
         List<TopicAssignment> owned = ClassicFormat.ByTopic(member.Held, topics);
         return new GroupMember(
             member.Id, member.InstanceId, profile.ClientId, profile.ClientHost,
-            ConsumerProtocol.WriteSubscription(Subscription.Sort(subscription.Topics)), ConsumerProtocol.WriteAssignment(owned))
+            ConsumerProtocol.WriteSubscription([.. Subscription.Sort(subscription.Topics).Select(GroupName.Shorten)]), ClassicFormat.Write(owned))
         {
             Progress = new MemberProgress(
                 member.Epoch, member.IsClassic, profile.RackId.Length > 0 ? profile.RackId : null, subscription.Names, subscription.Pattern, owned,

@@ -1,5 +1,6 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Groups;
 

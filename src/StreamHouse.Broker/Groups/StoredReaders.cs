@@ -1,5 +1,5 @@
 using StreamHouse.Broker.Metadata;
-using StreamHouse.Contracts.Groups;
+using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Groups;
 

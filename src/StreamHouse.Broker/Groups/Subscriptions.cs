@@ -1,4 +1,5 @@
 using StreamHouse.Contracts.Groups;
+using StreamHouse.Records;
 
 namespace StreamHouse.Broker.Groups;
 

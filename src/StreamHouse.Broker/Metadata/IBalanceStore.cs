@@ -1,4 +1,3 @@
-using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Metadata;
@@ -63,7 +62,7 @@ public sealed record ReportedLoad(Guid Incarnation, string Agent, MeasuredLoad L
 /// <param name="BytesPerSecond">The partition's load.</param>
 /// <param name="Reason">Why, as a sentence.</param>
 public sealed record BalanceStep(
-    BalanceAction Action, TopicPartition Partition, string TopicName, string From, string? To, long BytesPerSecond, string Reason)
+    Client.BalanceStepKind Action, TopicPartition Partition, string TopicName, string From, string? To, long BytesPerSecond, string Reason)
 {
     /// <summary>Why the server has refused this split. Null for a step that was made.</summary>
     public string? Refusal { get; init; }

@@ -1,3 +1,4 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts.Recovery;
 
 namespace StreamHouse.Broker.Metadata;
@@ -16,7 +17,7 @@ public interface IHoldStore
 
     /// <summary>Makes a checkpoint usable, after its index is stored. Returns false if its hold has ended.</summary>
     /// <param name="version">The cluster's version when the offsets were read. Topics that were deleted until then may be pruned now.</param>
-    Task<bool> CompleteCheckpointAsync(Guid hold, CheckpointEntry checkpoint, ChangeMarks marks, long version, CancellationToken ct);
+    Task<bool> CompleteCheckpointAsync(Guid hold, CheckpointInfo checkpoint, ChangeMarks marks, long version, CancellationToken ct);
 
     /// <summary>Retires an unfinished checkpoint, and ends the open request with a reason.</summary>
     Task FailCheckpointAsync(Guid hold, string reason, CancellationToken ct);
@@ -82,7 +83,7 @@ public enum CheckpointMode
 /// <param name="Checkpoint">Null until the checkpoint is complete.</param>
 /// <param name="Marks">The metadata as the checkpoint has it.</param>
 /// <param name="KeepsDeleted">Whether an undelete would need this checkpoint.</param>
-public sealed record Hold(HoldKind Kind, long Number, bool IsStale, CheckpointEntry? Checkpoint, ChangeMarks? Marks, bool KeepsDeleted);
+public sealed record Hold(HoldKind Kind, long Number, bool IsStale, CheckpointInfo? Checkpoint, ChangeMarks? Marks, bool KeepsDeleted);
 
 /// <summary>Short texts that change when the metadata does.</summary>
 /// <param name="Definitions">Of topics, settings and rights.</param>

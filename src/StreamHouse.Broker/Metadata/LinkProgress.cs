@@ -1,4 +1,3 @@
-using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Metadata;
@@ -11,14 +10,14 @@ public sealed record LinkProgress(
 /// <summary>How a partition follows a link.</summary>
 /// <param name="Lease">The reporter's lease.</param>
 /// <param name="Link">The link.</param>
-/// <param name="State">The state. A later leader keeps <see cref="MirrorState.Behind"/> and <see cref="MirrorState.Diverged"/>.</param>
-/// <param name="Offset">See <see cref="MirrorPartition.Offset"/>.</param>
-/// <param name="SourceOffset">See <see cref="MirrorPartition.SourceOffset"/>.</param>
+/// <param name="State">The state. A later leader keeps <see cref="Client.MirroringState.Behind"/> and <see cref="Client.MirroringState.Diverged"/>.</param>
+/// <param name="Offset">See <see cref="Client.MirrorPartitionInfo.Offset"/>.</param>
+/// <param name="SourceOffset">See <see cref="Client.MirrorPartitionInfo.SourceOffset"/>.</param>
 /// <param name="CompleteAt">When the partition last had everything.</param>
 /// <param name="ReportedAt">When the report was made.</param>
-/// <param name="Problem">See <see cref="MirrorPartition.Problem"/>.</param>
+/// <param name="Problem">See <see cref="Client.MirrorPartitionInfo.Problem"/>.</param>
 public sealed record LinkReport(
-    HeldLease Lease, string Link, MirrorState State, long Offset, long SourceOffset, DateTimeOffset CompleteAt, DateTimeOffset ReportedAt,
+    HeldLease Lease, string Link, Client.MirroringState State, long Offset, long SourceOffset, DateTimeOffset CompleteAt, DateTimeOffset ReportedAt,
     string? Problem);
 
 /// <summary>An epoch of a source, and the mirror's end before the epoch's first batch. -1 stands for batches without an epoch.</summary>

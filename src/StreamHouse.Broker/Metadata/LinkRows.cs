@@ -136,7 +136,7 @@ public sealed record StoredPattern(Guid Id, string AgentGroup, MirrorRequest Req
     /// <summary>Grows with each change.</summary>
     public long Version { get; init; }
 
-    /// <summary>See <see cref="MirrorPattern.Problem"/>.</summary>
+    /// <summary>See <see cref="Client.MirrorPatternInfo.Problem"/>.</summary>
     public string? Problem { get; init; }
 }
 

@@ -2,9 +2,10 @@ using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Topics;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Broker.Monitoring;
 
@@ -50,11 +51,11 @@ internal sealed class CostAccounts(
     }
 
     /// <summary>See <see cref="IServerInfo.MeasureCostAsync"/>.</summary>
-    public async Task<CostReport> MeasureAsync(int hours, CancellationToken ct)
+    public async Task<CostInfo> MeasureAsync(int hours, CancellationToken ct)
     {
-        if (hours is < 1 or > CostReport.HoursMax)
+        if (hours is < 1 or > IServerInfo.CostHoursMax)
         {
-            throw new BrokerException(BrokerErrorCode.InvalidRequest, $"'hours' is {hours}. It must be from 1 to {CostReport.HoursMax}.");
+            throw new BrokerException(BrokerErrorCode.InvalidRequest, $"'hours' is {hours}. It must be from 1 to {IServerInfo.CostHoursMax}.");
         }
 
         // Requests must not queue up behind a report that waits for the metadata.
@@ -65,15 +66,15 @@ internal sealed class CostAccounts(
         UsagePeriod period = await store.ReadUsageAsync(agentGroup, hours, ct);
         ILookup<string?, long> stored = (await _sliceBytes.ReadAsync(ct)).ToLookup(p => catalog.Find(p.Key.Topic)?.Name, p => p.Value);
         double periodsPerMonth = Month.TotalSeconds / Math.Max(1, (period.To - period.From).TotalSeconds);
-        IEnumerable<TopicCost> topics = period.Topics.Where(t => !TopicName.IsInternal(t.Topic) || catalog.Find(t.Topic) is not null)
+        IEnumerable<TopicCostInfo> topics = period.Topics.Where(t => !TopicName.IsInternal(t.Topic) || catalog.Find(t.Topic) is not null)
             .Select(t => Price(t.Topic, t.Usage, stored[t.Topic].Sum(), periodsPerMonth))
             .OrderByDescending(t => t.Monthly.Total).ThenBy(t => t.Topic, StringComparer.Ordinal);
-        return new CostReport(period.From, period.To, prices.Currency, [.. topics]);
+        return new CostInfo(period.From, period.To, prices.Currency, [.. topics]);
     }
 
-    private TopicCost Price(string topic, TopicUsage usage, long storedBytes, double periodsPerMonth) => new(
+    private TopicCostInfo Price(string topic, TopicUsage usage, long storedBytes, double periodsPerMonth) => new(
         topic, usage.Puts, usage.Gets, storedBytes, usage.CrossZoneBytes,
-        new MonthlyCost(
+        new MonthlyCostInfo(
             usage.Puts * periodsPerMonth / Million * prices.PerMillionPuts,
             usage.Gets * periodsPerMonth / Million * prices.PerMillionGets,
             storedBytes / Gib * prices.PerStoredGibMonth,

@@ -1,6 +1,6 @@
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Records;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Broker.Partitions;
 
@@ -159,9 +159,9 @@ internal sealed class AppendQueue(PartitionWriter partition, TailMemory memory, 
     // After a claim, the thread that has synced the batch sends its acknowledgement, as for any other batch.
     private static void Forward(Task<AppendResult> from, TaskCompletionSource<AppendResult> target)
     {
-        if (Relay.IsCurrent)
+        if (CurrentWork.IsChained)
         {
-            SyncingThread.ContinueAfter(from, () => _ = ForwardAsync(from, target));
+            CurrentWork.AcknowledgeAfter(from, () => _ = ForwardAsync(from, target));
         }
         else
         {

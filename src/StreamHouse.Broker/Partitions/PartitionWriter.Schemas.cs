@@ -1,7 +1,7 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Threading;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Broker.Partitions;
 
@@ -12,7 +12,7 @@ internal sealed partial class PartitionWriter
     private async Task RecheckAsync(BufferSlice batch, TaskCompletionSource<AppendResult?> recheck)
     {
         batch.Owner.Retain();
-        await SharedThread.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         AppendResult? refusal;
         try
         {

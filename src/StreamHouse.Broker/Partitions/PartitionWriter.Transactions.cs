@@ -3,8 +3,8 @@ using StreamHouse.Broker.Producers;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Records;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Broker.Partitions;
 
@@ -21,7 +21,7 @@ internal sealed partial class PartitionWriter
         try
         {
             // An append can start the log's writer, which must stay on the disk's thread.
-            using Relay.Pause pause = Relay.Suspend();
+            using ChainPause pause = CurrentWork.PauseChain();
             return AppendPrepared(new AppendRequest(Partition, batch, Acks.All) { UncompressedBytes = batch.Length });
         }
         finally
@@ -65,7 +65,7 @@ internal sealed partial class PartitionWriter
 
     private async Task<ClaimVerdict> CheckAsync(TransactionClaim claim, long producerId, short epoch)
     {
-        Relay.Join();
+        CurrentWork.JoinChain();
         try
         {
             ITransactionCheck check = _services.Transactions;
@@ -85,9 +85,9 @@ internal sealed partial class PartitionWriter
 
     private async Task SequenceAfterAsync(Task verdict)
     {
-        Relay.Join();
+        CurrentWork.JoinChain();
         await verdict;
-        using Relay.Pause pause = Relay.Suspend();
+        using ChainPause pause = CurrentWork.PauseChain();
         SequenceWaiting();
     }
 }

@@ -6,9 +6,9 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Broker.Partitions;
 
@@ -412,7 +412,7 @@ internal sealed partial class PartitionWriter : IReadablePartition
 
     private async Task LoadProducersForQueueAsync()
     {
-        await SharedThread.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         try
         {
             await EnsureProducersLoadedAsync(CancellationToken.None);

@@ -1,8 +1,8 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Broker.Reading;
 
@@ -60,7 +60,7 @@ internal sealed class AbortedFinder(IManifestStore manifest, ReadBarrier barrier
 
     private async Task<IReadOnlyList<AbortedTransaction>> ReadStoredAsync(IFetchSource partition, long offset, long end, CancellationToken ct)
     {
-        await SharedThread.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         IReadOnlyList<AbortedTransaction> stored = await manifest.ListAbortedAsync(partition.Partition, offset, end, ct);
 
         // Retention may have removed the records since they were read, and their transactions with them.

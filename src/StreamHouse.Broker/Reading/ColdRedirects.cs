@@ -4,8 +4,8 @@ using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Broker.Reading;
 
@@ -50,7 +50,7 @@ internal sealed class ColdRedirects(ClusterFollower cluster, ManifestCache manif
     public async ValueTask<PartitionFetch?> TryRedirectAsync(
         ColdServers servers, ColdReader reader, long offset, PartitionFetch fetch, CancellationToken ct)
     {
-        await SharedThread.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         try
         {
             // Producers choose the timestamps of records, so only the commit tells their age.

@@ -4,8 +4,8 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Broker.Reading;
 
@@ -184,7 +184,7 @@ internal sealed class FetchCoordinator(
             else if (belowTail && (limit > 0 || wholeFirst)
                 && (objects ??= new(tiered, request, bytesMax, hold, time) { FindLed = find }).HasRoom(total))
             {
-                await SharedThread.LeaveAsync();
+                await CurrentWork.MayBeLongAsync();
 
                 // A cold server may take the following partitions.
                 if (cold is null)

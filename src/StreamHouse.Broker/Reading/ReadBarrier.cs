@@ -1,7 +1,7 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Broker.Reading;
 
@@ -95,7 +95,7 @@ internal sealed class ReadBarrier(ILeaseStore leases, TimeProvider clock, FetchO
 
     private async Task ReadRoundsAsync()
     {
-        await SharedThread.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         while (true)
         {
             Round round;

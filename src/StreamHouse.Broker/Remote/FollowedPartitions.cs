@@ -10,8 +10,8 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Broker.Remote;
 
@@ -145,7 +145,7 @@ internal sealed class FollowedPartitions(
     /// </summary>
     public async Task AskForAnsweredAsync(FollowedPartition partition, OffsetPatience patience)
     {
-        await SharedThread.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         if (patience.Left(clock) <= TimeSpan.Zero)
         {
             return;

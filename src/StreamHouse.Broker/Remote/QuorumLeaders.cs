@@ -3,8 +3,8 @@ using StreamHouse.Broker.Cluster;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Broker.Remote;
 
@@ -28,7 +28,7 @@ internal sealed class QuorumLeaders(ILeaderCalls peers, ClusterFollower cluster,
     /// <returns>The answers in the order of the request. Null where no leader has answered, also after a cancellation.</returns>
     public async Task<TailAnswer?[]> ReadAsync(TailRequest request, CancellationToken ct)
     {
-        await SharedThread.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         var answers = new TailAnswer?[request.Partitions.Count];
         HashSet<Guid> silent = [];
         for (int retries = 0; ; retries++)

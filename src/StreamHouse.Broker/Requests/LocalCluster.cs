@@ -2,6 +2,7 @@ using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Leases;
 using StreamHouse.Broker.Quorum.Replicas;
 using StreamHouse.Broker.Quorum.Replication;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 
@@ -31,7 +32,7 @@ internal sealed class LocalCluster(ClusterFollower? follower, ClusterMember? mem
     public async Task<IClusterView?> ReadAsync(bool isFresh = false) =>
         member is null or { Guard.LacksMetadata: true } ? View : await member.ReadAsync(isFresh);
 
-    public async Task<IReadOnlyList<NodeVerdict>> CheckNodesAsync(INodeAdmin? nodes, string? name, CancellationToken ct)
+    public async Task<IReadOnlyList<NodeCheck>> CheckNodesAsync(INodeAdmin? nodes, string? name, CancellationToken ct)
     {
         if (nodes is null && follower is null)
         {

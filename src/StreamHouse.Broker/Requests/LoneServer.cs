@@ -2,10 +2,15 @@ using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Health;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Topics;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using ClusterEvent = StreamHouse.Contracts.Cluster.ClusterEvent;
+using PartitionAssignment = StreamHouse.Contracts.Cluster.PartitionAssignment;
+using TimelineEvent = StreamHouse.Contracts.Cluster.TimelineEvent;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Broker.Requests;
 
@@ -65,7 +70,7 @@ internal sealed class LoneServer(Leadership leadership, TopicCatalog topics, Led
     private PartitionAssignment Describe(TopicDescription topic, int number)
     {
         PartitionStatus status = led.Describe(new TopicPartition(topic.Id, number));
-        NamedPartition name = new(topic.Name, number);
+        Client.TopicPartition name = new(topic.Name, number);
         DateTimeOffset ledSince = topic.CreatedAt > _startedAt ? topic.CreatedAt : _startedAt;
         return status.Online
             ? new PartitionAssignment(name, AssignmentState.Active, AgentId, status.LeaderEpoch, ledSince, MayBeOlder: false)

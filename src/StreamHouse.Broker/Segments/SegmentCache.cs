@@ -3,7 +3,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Threading;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Broker.Segments;
 
@@ -381,7 +381,7 @@ public sealed class SegmentCache : IDisposable
 
     private Task<int> BeginRead(SegmentBlock block, SharedBuffer buffer)
     {
-        using BriefCaller brief = BriefCaller.Begin();
+        using BriefCaller brief = CurrentWork.ResumeBriefly();
         return _store.ReadAsync(block.Source.Key, block.Start, buffer.Memory[..block.Length], _stopping.Token);
     }
 

@@ -3,8 +3,8 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Broker.Transactions;
 
@@ -123,7 +123,7 @@ internal sealed class MarkerWriter(TransactionServices services, Func<TopicParti
         await unlocked;
         if (row.Partitions.Count > RelayedMarkersMax)
         {
-            await SharedThread.LeaveAsync();
+            await CurrentWork.MayBeLongAsync();
         }
         TransactionMarker marker = new(row.Producer.Id, row.Producer.Epoch, row.IsCommitted, row.Number);
         HashSet<TopicPartition> missing = [.. row.Partitions];

@@ -6,9 +6,9 @@ using StreamHouse.Broker.Producers;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Broker.Transactions;
 
@@ -127,7 +127,7 @@ internal sealed class TransactionCoordinator : ITransactionCoordinator, ITransac
     {
         TransactionalIds.ThrowIfInvalid(transactionalId);
         _shards.ThrowUnlessServed(transactionalId);
-        Relay.Join();
+        CurrentWork.JoinChain();
         return await _gates.RunAsync(transactionalId, () => _requests.EndAsync(transactionalId, producer, commits, bumpsEpoch, ct));
     }
 

@@ -130,7 +130,7 @@ internal sealed class SchemaDecoder(SchemaAdmin registry, TextWriter error)
         }
         catch (StreamHouseException e)
         {
-            // An older server has no registry, and that needs no warning.
+            // A server can be built without a registry, and that needs no warning.
             _isOff = !e.IsRetriable && e.Code != StreamHouseErrorCode.BatchTooLarge;
             if (e.Code != StreamHouseErrorCode.Protocol && !_hasWarnedOfCall)
             {

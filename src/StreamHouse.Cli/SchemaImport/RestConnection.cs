@@ -3,68 +3,38 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using StreamHouse.Cli.Shell;
+using StreamHouse.Client.Administration;
 using StreamHouse.PlainText;
 using StreamHouse.Rpc.Tls;
 
 namespace StreamHouse.Cli.SchemaImport;
 
-/// <summary>Gets JSON from another registry. It follows no redirect, so the login reaches only the given host. Thread-safe.</summary>
-internal sealed class RestConnection : IDisposable
+/// <summary>The registry that an import reads. Its failures never have the exit code that says that StreamHouse is down. Thread-safe.</summary>
+internal sealed class RestConnection(Uri url, AuthenticationHeaderValue? login, TlsCredentials tls, TimeSpan timeout, TimeProvider clock)
+    : ConfluentReader(url, login, tls, timeout)
 {
-    private const int ResponseBytesMax = 32 << 20, AttemptsMax = 5, QuotedCharsMax = 300;
+    private const int AttemptsMax = 5, QuotedCharsMax = 300;
 
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(30);
 
-    private readonly HttpClient _http;
-    private readonly TimeProvider _clock;
-
-    public RestConnection(Uri url, AuthenticationHeaderValue? login, TlsCredentials tls, TimeSpan timeout, TimeProvider clock)
-    {
-        (Address, _clock) = (url.AbsoluteUri.TrimEnd('/'), clock);
-        SocketsHttpHandler handler = new()
-        {
-            AllowAutoRedirect = false,
-            UseProxy = !url.IsLoopback,
-            SslOptions = { ClientCertificateContext = tls.Own, CertificateChainPolicy = tls.CreatePolicy() },
-        };
-        _http = new HttpClient(handler)
-        {
-            Timeout = timeout > TimeSpan.Zero && timeout < TimeSpan.FromDays(1) ? timeout : TimeSpan.FromDays(1),
-            MaxResponseContentBufferSize = ResponseBytesMax,
-            DefaultRequestHeaders = { Authorization = login, Accept = { new("application/vnd.schemaregistry.v1+json"), new("application/json") } },
-        };
-
-        // Confluent Cloud omits the guids without it.
-        _http.DefaultRequestHeaders.Add("Confluent-Accept-Unknown-Properties", "true");
-    }
-
-    public string Address { get; }
-
-    /// <summary>Gets a document, and reads it. It retries while the registry says that it is busy.</summary>
-    /// <param name="path">The escaped path with its query.</param>
-    /// <param name="read">Reads the document. It may throw the exceptions of <see cref="JsonElement"/>.</param>
-    /// <returns>Null for the status 404.</returns>
-    /// <exception cref="CommandException">The request failed. It never has the exit code that says that StreamHouse is down.</exception>
-    public async Task<T?> GetAsync<T>(string path, Func<JsonElement, T?> read, CancellationToken ct)
-        where T : class
+    /// <summary>Retries while the registry says that it is busy.</summary>
+    protected override async Task<HttpResponseMessage> SendAsync(string path, CancellationToken ct)
     {
         for (int attempt = 1; ; attempt++)
         {
-            using HttpResponseMessage response = await SendAsync(path, ct);
-            if (response.StatusCode is HttpStatusCode.TooManyRequests or HttpStatusCode.ServiceUnavailable && attempt < AttemptsMax)
+            HttpResponseMessage response = await SendOnceAsync(path, ct);
+            if (response.StatusCode is not (HttpStatusCode.TooManyRequests or HttpStatusCode.ServiceUnavailable) || attempt == AttemptsMax)
             {
-                TimeSpan wait = response.Headers.RetryAfter?.Delta ?? TimeSpan.FromSeconds(attempt);
-                await Task.Delay(wait < WaitMax ? wait : WaitMax, _clock, ct);
-                continue;
+                return response;
             }
-            ReadOnlyMemory<byte> body = TextInput.WithoutMark(await response.Content.ReadAsByteArrayAsync(ct));
-            return response.StatusCode == HttpStatusCode.NotFound ? null
-                : response.IsSuccessStatusCode ? Read(path, body, read)
-                : throw Refusal(path, response, body);
+            TimeSpan wait = response.Headers.RetryAfter?.Delta ?? TimeSpan.FromSeconds(attempt);
+            response.Dispose();
+            await Task.Delay(wait < WaitMax ? wait : WaitMax, clock, ct);
         }
     }
 
-    public void Dispose() => _http.Dispose();
+    protected override Exception Unreadable(string path, Exception cause) =>
+        new CommandException(ExitCode.Failure, $"The response of {Address}{path} is not that of a schema registry: {Cut(cause.Message)}");
 
     private static string Cut(string text) => text.Length > QuotedCharsMax ? $"{text[..QuotedCharsMax]}…" : text;
 
@@ -81,12 +51,11 @@ internal sealed class RestConnection : IDisposable
         }
     }
 
-    private async Task<HttpResponseMessage> SendAsync(string path, CancellationToken ct)
+    private async Task<HttpResponseMessage> SendOnceAsync(string path, CancellationToken ct)
     {
         try
         {
-            // Otherwise a subject named ".." would change the route.
-            return await _http.GetAsync(new Uri(Address + path, new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true }), ct);
+            return await base.SendAsync(path, ct);
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
@@ -104,23 +73,10 @@ internal sealed class RestConnection : IDisposable
         }
     }
 
-    private T? Read<T>(string path, ReadOnlyMemory<byte> body, Func<JsonElement, T?> read)
-    {
-        try
-        {
-            using JsonDocument document = JsonDocument.Parse(body);
-            return read(document.RootElement);
-        }
-        catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException or FormatException)
-        {
-            throw new CommandException(ExitCode.Failure, $"The response of {Address}{path} is not that of a schema registry: {Cut(e.Message)}");
-        }
-    }
+    private string? DoubtPassword() => Login is { Scheme: "Basic", Parameter: { } encoded }
+        ? SecretText.Doubt(Encoding.UTF8.GetString(Convert.FromBase64String(encoded)).Split(':', 2)[^1]) : null;
 
-    private string? DoubtPassword() => _http.DefaultRequestHeaders.Authorization is { Scheme: "Basic", Parameter: { } login }
-        ? SecretText.Doubt(Encoding.UTF8.GetString(Convert.FromBase64String(login)).Split(':', 2)[^1]) : null;
-
-    private CommandException Refusal(string path, HttpResponseMessage response, ReadOnlyMemory<byte> body)
+    protected override CommandException Refusal(string path, HttpResponseMessage response, ReadOnlyMemory<byte> body)
     {
         string message = $"{Address}{path} responded with the status {(int)response.StatusCode}.{MessageIn(body)}";
         return response switch

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
+using StreamHouse.Client.Administration;
 
 namespace StreamHouse.Cli.SchemaImport;
 
@@ -17,10 +18,9 @@ internal sealed record SourceContent(
     public IReadOnlyList<string> Normalizing { get; init; } = [];
 }
 
-/// <summary>Reads another registry subject by subject, because Karapace and Redpanda may lack the route <c>/schemas</c>.</summary>
+/// <summary>Reads what an import copies.</summary>
 internal sealed class SourceRegistry(RestConnection source)
 {
-    private const int RequestsAtOnce = 4;
     private const long CharsMax = 1L << 29, CharsOfVersion = 256;
 
     private readonly ConcurrentDictionary<(string Subject, int Version), SchemaVersionInfo> _versions = new();
@@ -32,13 +32,14 @@ internal sealed class SourceRegistry(RestConnection source)
     /// <summary>Reads the subjects that the caller chooses. Call it once.</summary>
     public async Task<SourceContent> ReadAsync(Func<string, bool> isChosen, CancellationToken ct)
     {
-        string[] subjects = await source.GetAsync<string[]>("/subjects?deleted=true", json => [.. json.EnumerateArray().Select(TextOf)], ct)
+        string[] subjects = await source.ListSubjectsAsync(ct)
             ?? throw new CommandException(ExitCode.Failure, $"{source.Address} is no schema registry: it has no route /subjects.", "Check --from.");
         _listed.UnionWith(subjects);
         string[] chosen = [.. subjects.Where(isChosen).Distinct()];
         await Parallel.ForEachAsync(
-            chosen, new ParallelOptions { MaxDegreeOfParallelism = RequestsAtOnce, CancellationToken = ct }, ReadSubjectAsync);
-        await ReadReferencesAsync(ct);
+            chosen, new ParallelOptions { MaxDegreeOfParallelism = ConfluentReader.RequestsAtOnce, CancellationToken = ct }, ReadSubjectAsync);
+        await ConfluentReader.FollowReferencesAsync(_versions.Values, async (subject, number) =>
+            await ReadVersionAsync(subject, number, (await source.ListVersionsAsync(subject, ct)).GetValueOrDefault(number, true), ct));
         string[] empty = [.. chosen.Except(_versions.Keys.Select(key => key.Subject))];
         return new SourceContent([.. _versions.Values], _levels, await ReadLevelAsync("/config", ct), empty)
         {
@@ -50,45 +51,14 @@ internal sealed class SourceRegistry(RestConnection source)
     public static string ContextOf(string subject) =>
         subject.StartsWith(":.", StringComparison.Ordinal) && subject.IndexOf(':', 1) is > 0 and var end ? subject[1..end] : ".";
 
-    private static string TextOf(JsonElement json) => json.GetString() ?? throw new FormatException("A text is null.");
-
-    private static JsonElement? Optional(JsonElement json, string name) =>
-        json.TryGetProperty(name, out JsonElement found) && found.ValueKind != JsonValueKind.Null ? found : null;
-
-    private static string? LevelOf(JsonElement json) => (Optional(json, "compatibilityLevel") ?? Optional(json, "compatibility"))?.GetString();
-
-    private SchemaDefinition DefinitionOf(JsonElement json, string context)
-    {
-        SchemaType type = Optional(json, "schemaType")?.GetString() switch
-        {
-            null or "" or "AVRO" => SchemaType.Avro,
-            "PROTOBUF" => SchemaType.Protobuf,
-            "JSON" => SchemaType.Json,
-            var other => throw new FormatException($"The schema type '{other}' is unknown."),
-        };
-        return new SchemaDefinition(type, TextOf(json.GetProperty("schema")))
-        {
-            References = Optional(json, "references") is { } references ? [.. references.EnumerateArray().Select(r => ReferenceOf(r, context))] : [],
-            Metadata = Optional(json, "metadata")?.GetRawText(),
-            RuleSet = Optional(json, "ruleSet")?.GetRawText(),
-        };
-    }
-
-    // A reference without a context means the context of its subject, if that has such a subject.
-    private SchemaReferenceInfo ReferenceOf(JsonElement json, string context)
-    {
-        string subject = TextOf(json.GetProperty("subject")), inside = $":{context}:{subject}";
-        subject = _listed.Contains(inside) ? inside : subject.StartsWith(":.:", StringComparison.Ordinal) ? subject[3..] : subject;
-        return new(TextOf(json.GetProperty("name")), subject, json.GetProperty("version").GetInt32());
-    }
+    private static string? LevelOf(JsonElement json) =>
+        (ConfluentReader.Optional(json, "compatibilityLevel") ?? ConfluentReader.Optional(json, "compatibility"))?.GetString();
 
     private async ValueTask ReadSubjectAsync(string subject, CancellationToken ct)
     {
-        // In this order, a version that is registered meanwhile does not count as deleted.
-        HashSet<int> all = await NumbersAsync(subject, "?deleted=true", ct), live = await NumbersAsync(subject, "", ct);
-        foreach (int number in all.Union(live))
+        foreach ((int number, bool isDeleted) in await source.ListVersionsAsync(subject, ct))
         {
-            _ = await ReadVersionAsync(subject, number, isDeleted: !live.Contains(number), ct) ?? throw new CommandException(
+            _ = await ReadVersionAsync(subject, number, isDeleted, ct) ?? throw new CommandException(
                 ExitCode.Failure, $"{source.Address} lists version {number} of {subject}, but does not return it.",
                 "If it was deleted meanwhile, run the import again.");
         }
@@ -102,7 +72,7 @@ internal sealed class SourceRegistry(RestConnection source)
         route,
         json =>
         {
-            if (Optional(json, "normalize")?.ValueKind == JsonValueKind.True)
+            if (ConfluentReader.Optional(json, "normalize")?.ValueKind == JsonValueKind.True)
             {
                 _normalizing.Enqueue(route);
             }
@@ -110,36 +80,20 @@ internal sealed class SourceRegistry(RestConnection source)
         },
         ct);
 
-    // The choice can leave out the subjects that the chosen ones need.
-    private async Task ReadReferencesAsync(CancellationToken ct)
-    {
-        HashSet<(string, int)> asked = [.. _versions.Keys];
-        for (Queue<SchemaVersionInfo> open = new(_versions.Values); open.TryDequeue(out SchemaVersionInfo? version);)
-        {
-            foreach ((_, string subject, int number) in version.Definition.References.Where(r => r.Version > 0 && asked.Add((r.Subject, r.Version))))
-            {
-                if (await ReadVersionAsync(subject, number, !(await NumbersAsync(subject, "", ct)).Contains(number), ct) is { } found)
-                {
-                    open.Enqueue(found);
-                }
-            }
-        }
-    }
-
-    private async Task<HashSet<int>> NumbersAsync(string subject, string query, CancellationToken ct) => await source.GetAsync(
-        $"/subjects/{Uri.EscapeDataString(subject)}/versions{query}", json => json.EnumerateArray().Select(n => n.GetInt32()).ToHashSet(), ct) ?? [];
-
     private async Task<SchemaVersionInfo?> ReadVersionAsync(string subject, int number, bool isDeleted, CancellationToken ct)
     {
-        SchemaVersionInfo? version = await source.GetAsync($"/subjects/{Uri.EscapeDataString(subject)}/versions/{number}?deleted=true", Read, ct);
-        return version is null ? null : _versions[(subject, number)] = version;
-
-        SchemaVersionInfo Read(JsonElement json) => Interlocked.Add(ref _chars, CharsOfVersion + json.GetRawText().Length) > CharsMax
-            ? throw new CommandException(ExitCode.Failure, "The schemas need more than 1 GiB of memory.", "Import them in parts, with --prefix.")
-            : new(subject, number, json.GetProperty("id").GetInt32(), DefinitionOf(json, ContextOf(subject)))
-            {
-                IsDeleted = isDeleted,
-                Fingerprint = Guid.TryParse(Optional(json, "guid")?.ToString(), out Guid guid) ? guid : Guid.Empty,
-            };
+        if (await source.ReadVersionAsync(subject, number, named => Resolve(named, ContextOf(subject)), ct) is not { Definition: var schema } version)
+        {
+            return null;
+        }
+        long chars = CharsOfVersion + schema.Text.Length + (schema.Metadata?.Length ?? 0) + (schema.RuleSet?.Length ?? 0)
+            + schema.References.Sum(static r => CharsOfVersion + r.Name.Length + r.Subject.Length);
+        return _versions[(subject, number)] = Interlocked.Add(ref _chars, chars) <= CharsMax
+            ? version with { IsDeleted = isDeleted }
+            : throw new CommandException(ExitCode.Failure, "The schemas need more than 1 GiB of memory.", "Import them in parts, with --prefix.");
     }
+
+    // A reference without a context means the context of its subject, if that has such a subject.
+    private string Resolve(string subject, string context) => _listed.Contains($":{context}:{subject}") ? $":{context}:{subject}"
+        : subject.StartsWith(":.:", StringComparison.Ordinal) ? subject[3..] : subject;
 }

@@ -1,4 +1,5 @@
 using StreamHouse.Client.Groups;
+using StreamHouse.Records;
 using StreamHouse.Rpc.V1;
 
 namespace StreamHouse.Client.Administration;
@@ -24,7 +25,7 @@ internal static class GroupConversions
             [.. member.Assigned.SelectMany(topic => topic.Partitions.Select(partition => new TopicPartition(topic.Topic, partition))).Order()])
         {
             Subscribed = group.ProtocolType == ConsumerProtocol.ProtocolType
-                ? ConsumerProtocol.ReadSubscription(member.Metadata.Span)?.Topics ?? [] : [],
+                ? MemberBytes.ReadSubscription(member.Metadata.Span)?.Topics ?? [] : [],
         })])
     {
         ServerAssigns = group.ServerAssigns,

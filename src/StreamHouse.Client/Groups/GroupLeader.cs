@@ -25,7 +25,7 @@ internal sealed class GroupLeader(string group, Admin admin, ILogger log)
         List<GroupSubscriber> members = new(joined.Members.Count);
         foreach (JoinedMember member in joined.Members)
         {
-            Subscription? subscription = ConsumerProtocol.ReadSubscription(member.Metadata.Span);
+            Subscription? subscription = MemberBytes.ReadSubscription(member.Metadata.Span);
             if (subscription is null)
             {
                 Log.UnreadableSubscription(log, group, ForeignText.Printable(member.MemberId));
@@ -42,7 +42,7 @@ internal sealed class GroupLeader(string group, Admin admin, ILogger log)
     /// <exception cref="StreamHouseException">The group chose a strategy that this client did not offer.</exception>
     public List<MemberAssignment> Assign(List<GroupSubscriber> members, string protocol, IReadOnlyList<AssignmentStrategy> strategies)
     {
-        AssignmentStrategy strategy = strategies.FirstOrDefault(s => ConsumerProtocol.NameOf(s) == protocol, (AssignmentStrategy)(-1));
+        AssignmentStrategy strategy = strategies.FirstOrDefault(s => MemberBytes.NameOf(s) == protocol, (AssignmentStrategy)(-1));
         if ((int)strategy < 0)
         {
             throw new StreamHouseException(
@@ -53,7 +53,7 @@ internal sealed class GroupLeader(string group, Admin admin, ILogger log)
         {
             assignments.Add(new MemberAssignment
             {
-                MemberId = memberId, Assignment = UnsafeByteOperations.UnsafeWrap(ConsumerProtocol.Write(partitions)),
+                MemberId = memberId, Assignment = UnsafeByteOperations.UnsafeWrap(MemberBytes.Write(partitions)),
             });
         }
         return assignments;

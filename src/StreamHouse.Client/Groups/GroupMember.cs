@@ -179,7 +179,7 @@ internal sealed class GroupMember : IAsyncDisposable
         SyncGroupResponse synced = await EnterGenerationAsync(_state.Owned.Count > 0 ? _stopJoin.Token : ct).OffContext();
         ct.ThrowIfCancellationRequested();
         await ApplyAsync(
-            ConsumerProtocol.ReadAssignment(synced.Assignment.Span)
+            MemberBytes.ReadAssignment(synced.Assignment.Span)
                 ?? throw new StreamHouseException(StreamHouseErrorCode.Protocol, $"The leader of {_group} sent a malformed assignment."),
             ct).OffContext();
         _backoff.Reset();

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using StreamHouse.Client.Async;
 using StreamHouse.Client.Transport;
+using StreamHouse.Records;
 using StreamHouse.Rpc.V1;
 
 namespace StreamHouse.Client.Groups;
@@ -20,8 +21,8 @@ internal sealed class MemberCalls(IClientTransport transport, string group, Grou
     {
         IEnumerable<GroupProtocol> protocols = options.Strategies.Select(strategy => new GroupProtocol
         {
-            Name = ConsumerProtocol.NameOf(strategy),
-            Metadata = UnsafeByteOperations.UnsafeWrap(ConsumerProtocol.Write(subscription, strategy)),
+            Name = MemberBytes.NameOf(strategy),
+            Metadata = UnsafeByteOperations.UnsafeWrap(MemberBytes.Write(subscription, strategy)),
         });
         return JoinAsync(memberId, ConsumerProtocol.ProtocolType, protocols, ct);
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using StreamHouse.Client;
 
 namespace StreamHouse.Contracts.Cluster;
 
@@ -31,7 +32,7 @@ public sealed record AssignmentQuery(
         {
             throw new BrokerException(BrokerErrorCode.InvalidRequest, $"The page size is {size}. It must be from 1 to {PageSizeMax}.");
         }
-        NamedPartition first = PageToken is null ? new NamedPartition("", 0) : Parse(PageToken);
+        Client.TopicPartition first = PageToken is null ? new Client.TopicPartition("", 0) : Parse(PageToken);
         List<PartitionAssignment> found = [.. all.Where(a => a.Partition >= first && Matches(a)).OrderBy(a => a.Partition).Take(size + 1)];
         return found.Count <= size
             ? new AssignmentPage(found, null)
@@ -42,8 +43,8 @@ public sealed record AssignmentQuery(
         (Topic is null || assignment.Partition.Topic == Topic) && (State is null || assignment.State == State)
         && (Agent is null || assignment.Leader == Agent || assignment.Target == Agent);
 
-    private static NamedPartition Parse(string token) =>
+    private static Client.TopicPartition Parse(string token) =>
         token.Split(':') is [string topic, string number] && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out int partition)
-            ? new NamedPartition(topic, partition)
+            ? new Client.TopicPartition(topic, partition)
             : throw new BrokerException(BrokerErrorCode.InvalidRequest, "The page token is invalid. Use the one from the last response.");
 }

@@ -1,20 +1,6 @@
+using StreamHouse.Client;
+
 namespace StreamHouse.Contracts.Cluster;
-
-/// <summary>What happened to a process of the cluster.</summary>
-public enum ClusterEventKind
-{
-    /// <summary>It was there when the stream began.</summary>
-    Present,
-
-    /// <summary>It has a new session.</summary>
-    Joined,
-
-    /// <summary>Its session has ended: it has stopped, died or been cut off.</summary>
-    Lost,
-
-    /// <summary>Its state has changed, or a fault has begun or ended.</summary>
-    Health,
-}
 
 /// <summary>A change of a process of the cluster.</summary>
 /// <param name="Kind">What happened.</param>

@@ -1,3 +1,5 @@
+using StreamHouse.Client;
+
 namespace StreamHouse.Contracts.Cluster;
 
 /// <summary>The cluster in numbers, as this server last saw it. Its size does not depend on the number of partitions.</summary>

@@ -34,7 +34,7 @@ public interface ICluster
     /// <param name="name">The node. Null judges each node by itself.</param>
     /// <param name="ct">Ends the wait.</param>
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.InvalidRequest"/> for an unknown name, or on a unified server.</exception>
-    Task<IReadOnlyList<NodeVerdict>> CheckNodesAsync(INodeAdmin? nodes, string? name, CancellationToken ct) =>
+    Task<IReadOnlyList<Client.NodeCheck>> CheckNodesAsync(INodeAdmin? nodes, string? name, CancellationToken ct) =>
         throw new BrokerException(BrokerErrorCode.InvalidRequest, "This server has no nodes to check.");
 
     /// <summary>Says which replicas a leaving node waits for, and the cure. Null if it has none left. Reads memory only.</summary>

@@ -39,5 +39,5 @@ public interface IClusterAdmin
     /// <param name="dryRun">Returns what would move, but changes nothing.</param>
     /// <param name="ct">Cancels the call.</param>
     /// <returns>The partitions that move.</returns>
-    Task<IReadOnlyList<PartitionMove>> RebalanceAsync(bool dryRun, CancellationToken ct);
+    Task<IReadOnlyList<Client.PartitionMove>> RebalanceAsync(bool dryRun, CancellationToken ct);
 }

@@ -1,17 +1,6 @@
+using StreamHouse.Client;
+
 namespace StreamHouse.Contracts.Cluster;
-
-/// <summary>Whether a partition has a leader, and stays there.</summary>
-public enum AssignmentState
-{
-    /// <summary>It has a leader, and stays there.</summary>
-    Active,
-
-    /// <summary>Its leader hands it to another agent, or its replicas move.</summary>
-    Moving,
-
-    /// <summary>It has no leader.</summary>
-    Offline,
-}
 
 /// <summary>A partition with its leader and its state.</summary>
 /// <param name="Partition">The partition.</param>
@@ -21,7 +10,7 @@ public enum AssignmentState
 /// <param name="Since">When this server first saw the state.</param>
 /// <param name="MayBeOlder">The state may be older than <paramref name="Since"/>, because this server did not see it begin.</param>
 public sealed record PartitionAssignment(
-    NamedPartition Partition, AssignmentState State, string? Leader, long LeaderEpoch, DateTimeOffset Since, bool MayBeOlder)
+    Client.TopicPartition Partition, AssignmentState State, string? Leader, long LeaderEpoch, DateTimeOffset Since, bool MayBeOlder)
 {
     /// <summary>The agent that leads it next. Null if it stays, or if no agent can take it.</summary>
     public string? Target { get; init; }

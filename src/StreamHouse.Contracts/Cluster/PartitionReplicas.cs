@@ -1,3 +1,5 @@
+using StreamHouse.Client;
+
 namespace StreamHouse.Contracts.Cluster;
 
 /// <summary>A server's log of replicas. It outlives the server's sessions. A server with an empty folder is a new holder.</summary>
@@ -34,22 +36,6 @@ public enum HolderState
     Lost = 2,
 }
 
-/// <summary>The part that a replica plays.</summary>
-public enum ReplicaRole
-{
-    /// <summary>It votes, and stores the leader's batches.</summary>
-    Follower,
-
-    /// <summary>It takes the appends.</summary>
-    Leader,
-
-    /// <summary>It copies the tail, and does not vote yet.</summary>
-    Learner,
-
-    /// <summary>Its server has no session, or has lost its log.</summary>
-    Offline,
-}
-
 /// <summary>How far a move of replicas has come. The numbers are stored.</summary>
 public enum MoveStep
 {
@@ -70,7 +56,7 @@ public enum MoveStep
 /// <param name="Holder">Its server.</param>
 /// <param name="Role">Its part.</param>
 /// <param name="IsInSync">Whether it votes and keeps up with the leader. False for all replicas of a partition without a leader.</param>
-public sealed record ReplicaInfo(ReplicaHolder Holder, ReplicaRole Role, bool IsInSync)
+public sealed record ReplicaInfo(ReplicaHolder Holder, PartitionRole Role, bool IsInSync)
 {
     /// <summary>Whether the present move adds it.</summary>
     public bool IsAdding { get; init; }

@@ -47,5 +47,5 @@ public sealed record TimelineEvent(DateTimeOffset Time, TimelineKind Kind, strin
     public int Partitions { get; init; }
 
     /// <summary>Some of the partitions.</summary>
-    public IReadOnlyList<NamedPartition> Examples { get; init; } = [];
+    public IReadOnlyList<Client.TopicPartition> Examples { get; init; } = [];
 }

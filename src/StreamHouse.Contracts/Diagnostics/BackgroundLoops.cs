@@ -1,12 +1,12 @@
 using Microsoft.Extensions.Logging;
-using StreamHouse.Contracts.Threading;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Contracts.Diagnostics;
 
 /// <summary>
 /// Runs background loops. None ends unseen: an exception is logged and counted. Then the loop restarts, or the process ends. A loop may restart if it
 /// begins each pass with stored or checked state. Otherwise it could lose or repeat work, so the process must end. A loop leaves a
-/// <see cref="SharedThread"/> on which a request starts it, unless it asks to stay.
+/// shared thread on which a request starts it, unless it asks to stay.
 /// </summary>
 /// <remarks>
 /// Three kinds of tasks do not need this class: those that pass every exception to a waiting caller (loads of the caches, the read barrier), those
@@ -32,7 +32,7 @@ public sealed class BackgroundLoops(Action<BackgroundLoop> count, TimeProvider c
     public async Task RunAsync(BackgroundLoop loop, Func<CancellationToken, Task> run, CancellationToken ct)
     {
         ArgumentNullException.ThrowIfNull(run);
-        await SharedThread.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         while (!ct.IsCancellationRequested)
         {
             try
@@ -109,7 +109,7 @@ public sealed class BackgroundLoops(Action<BackgroundLoop> count, TimeProvider c
     /// <returns>A task that never fails.</returns>
     public Task RunOrFailAsync(BackgroundLoop loop, Func<Task> work, Action<Exception> fail) => RunOrFailAsync(loop, work, fail, mayStay: false);
 
-    /// <summary>Runs work that cannot start again. If it may stay on a <see cref="SharedThread"/>, it must leave that itself for all that is long.</summary>
+    /// <summary>Runs work that cannot start again. If it may stay on a shared thread, it must leave that itself for all that is long.</summary>
     /// <returns>A task that never fails.</returns>
     public async Task RunOrFailAsync(BackgroundLoop loop, Func<Task> work, Action<Exception> fail, bool mayStay)
     {
@@ -117,7 +117,7 @@ public sealed class BackgroundLoops(Action<BackgroundLoop> count, TimeProvider c
         ArgumentNullException.ThrowIfNull(fail);
         if (!mayStay)
         {
-            await SharedThread.LeaveAsync();
+            await CurrentWork.MayBeLongAsync();
         }
 
         try

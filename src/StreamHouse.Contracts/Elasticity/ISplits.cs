@@ -1,3 +1,4 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records.Partitioning;
@@ -20,7 +21,7 @@ public interface ISplits
     Task<SplitPlan> SplitOnceAsync(TopicDescription topic, CancellationToken ct);
 
     /// <summary>Lists the children that a group may not read yet, among the topics that it reads or has offsets in.</summary>
-    Task<IReadOnlyList<WaitingChild>> ListWaitingAsync(string group, CancellationToken ct);
+    Task<IReadOnlyList<WaitingPartitionInfo>> ListWaitingAsync(string group, CancellationToken ct);
 
     /// <summary>
     /// Appends a batch of a producer that cannot place its records again. If the parent refuses its moved keys, each record goes to its key's
@@ -38,10 +39,3 @@ public interface ISplits
 /// <param name="SampledKeys">How many recent keys were checked against the partitioner.</param>
 /// <param name="MovedKeys">How many of them move to a child.</param>
 public sealed record SplitPlan(string Topic, int PartitionsBefore, KeyHash Partitioner, int SampledKeys, int MovedKeys);
-
-/// <summary>A child that a group may not read until it has finished an ancestor.</summary>
-/// <param name="Topic">The topic's name.</param>
-/// <param name="Partition">The child.</param>
-/// <param name="Parent">The ancestor for which it waits.</param>
-/// <param name="SplitOffset">The offset that the group must commit there. Null while the split is running.</param>
-public sealed record WaitingChild(string Topic, int Partition, int Parent, long? SplitOffset);

@@ -1,3 +1,4 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Contracts.Mirrors;
@@ -14,10 +15,10 @@ public interface IMirrors
     /// <summary>Describes everything, or one topic. Never asks a source.</summary>
     /// <param name="topic">A mirror or an active-active topic. Null for all.</param>
     /// <param name="ct">Cancels the call.</param>
-    Task<MirrorOverview> DescribeAsync(string? topic, CancellationToken ct);
+    Task<MirrorsInfo> DescribeAsync(string? topic, CancellationToken ct);
 
     /// <summary>Creates a mirror, or a pattern with its first mirrors. A pattern leaves out the names that exist here.</summary>
-    Task<IReadOnlyList<MirrorStatus>> CreateAsync(MirrorRequest request, CancellationToken ct);
+    Task<IReadOnlyList<MirrorInfo>> CreateAsync(MirrorRequest request, CancellationToken ct);
 
     /// <summary>Throws if <see cref="CreateAsync"/> would reject the request. It asks the source, and changes nothing.</summary>
     Task CheckAsync(MirrorRequest request, CancellationToken ct);
@@ -26,31 +27,31 @@ public interface IMirrors
     Task<IReadOnlyList<MirrorRequest>> ListPatternsAsync(CancellationToken ct);
 
     /// <summary>Stops copying records, settings and group offsets.</summary>
-    Task<MirrorStatus> PauseAsync(string topic, CancellationToken ct);
+    Task<MirrorInfo> PauseAsync(string topic, CancellationToken ct);
 
     /// <summary>Ends a pause, and lets failed partitions try again.</summary>
-    Task<MirrorStatus> ResumeAsync(string topic, CancellationToken ct);
+    Task<MirrorInfo> ResumeAsync(string topic, CancellationToken ct);
 
     /// <summary>Limits the bytes that a mirror copies per second. 0 ends the limit.</summary>
-    Task<MirrorStatus> LimitAsync(string topic, long bytesPerSecond, CancellationToken ct);
+    Task<MirrorInfo> LimitAsync(string topic, long bytesPerSecond, CancellationToken ct);
 
     /// <summary>
     /// Begins or cancels a promotion, and returns at once. The servers carry it on without the caller. It is done when the state is
-    /// <see cref="MirrorState.Promoted"/>. Repeating the call is safe.
+    /// <see cref="MirroringState.Promoted"/>. Repeating the call is safe.
     /// </summary>
-    Task<MirrorStatus> PromoteAsync(string topic, Promotion promotion, CancellationToken ct);
+    Task<MirrorInfo> PromoteAsync(string topic, Promotion promotion, CancellationToken ct);
 
     /// <summary>Keeps the copy as a branch, and copies the source again into a new topic with the same name.</summary>
     /// <param name="topic">The mirror.</param>
     /// <param name="prepareBranch">See <see cref="Recovery.BranchRequest.Prepare"/>.</param>
     /// <param name="ct">Cancels the call.</param>
-    Task<MirrorRestart> ResetAsync(string topic, Func<TopicDescription, Task> prepareBranch, CancellationToken ct);
+    Task<MirrorRestartInfo> ResetAsync(string topic, Func<TopicDescription, Task> prepareBranch, CancellationToken ct);
 
     /// <summary>Seals a topic, and makes it a mirror of the topic that was promoted from it. It can take 30 s. Repeating the call is safe.</summary>
     /// <param name="request">The link, and the topic's names. It must have no pattern.</param>
     /// <param name="prepareBranch">See <see cref="Recovery.BranchRequest.Prepare"/>.</param>
     /// <param name="ct">Cancels the call.</param>
-    Task<MirrorRestart> FailBackAsync(MirrorRequest request, Func<TopicDescription, Task> prepareBranch, CancellationToken ct);
+    Task<MirrorRestartInfo> FailBackAsync(MirrorRequest request, Func<TopicDescription, Task> prepareBranch, CancellationToken ct);
 
     /// <summary>Deletes a mirror with its topic. A promoted topic stays, and only its link to the source ends.</summary>
     /// <returns>Whether the topic was deleted.</returns>
@@ -81,12 +82,6 @@ public enum Promotion
     /// <summary>Ends a planned promotion that still waits, and removes the seal.</summary>
     Cancel,
 }
-
-/// <summary>The result of a reset or a failback.</summary>
-/// <param name="Mirror">The mirror.</param>
-/// <param name="Branch">The topic that keeps the former records. Null if the topic has become a mirror in place.</param>
-/// <param name="StrayOffsets">After a failback, the offsets that only the branch has.</param>
-public sealed record MirrorRestart(MirrorStatus Mirror, string? Branch, long StrayOffsets);
 
 /// <summary>An ACL of a source. The numbers are the codes of Kafka's protocol.</summary>
 public sealed record SourceAcl(int ResourceType, string ResourceName, int PatternType, string Principal, string Host, int Operation, int Permission);

@@ -1,3 +1,4 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Contracts.Recovery;
@@ -51,4 +52,4 @@ public sealed record BranchRequest(BranchKind Kind, string Source, string Name)
 /// <param name="Groups">The consumer groups that have offsets in it.</param>
 /// <param name="Incomplete">The partitions whose newest records were not uploaded in time for the checkpoint.</param>
 public sealed record BranchResult(
-    TopicDescription Topic, CheckpointEntry Checkpoint, long Records, long LaterRecords, IReadOnlyList<string> Groups, IReadOnlyList<int> Incomplete);
+    TopicDescription Topic, CheckpointInfo Checkpoint, long Records, long LaterRecords, IReadOnlyList<string> Groups, IReadOnlyList<int> Incomplete);

@@ -1,3 +1,4 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Contracts.Recovery;
@@ -9,7 +10,7 @@ public interface IRecovery
     Task<RecoveryStatus> DescribeAsync(CancellationToken ct);
 
     /// <summary>Waits for a checkpoint that begins after this call.</summary>
-    Task<CheckpointEntry> CreateCheckpointAsync(CancellationToken ct);
+    Task<CheckpointInfo> CreateCheckpointAsync(CancellationToken ct);
 
     /// <summary>Keeps a checkpoint and its objects for a backup. The hold expires ten minutes after its last renewal.</summary>
     /// <param name="at">Chooses the newest checkpoint at or before this time. Null asks for a new one.</param>
@@ -35,13 +36,6 @@ public interface IRecovery
     Task<RestoreNote?> TakeRestoreNoteAsync(CancellationToken ct);
 }
 
-/// <summary>A stored checkpoint.</summary>
-/// <param name="Name">The beginning of its objects' names.</param>
-/// <param name="TakenAt">It has nothing from after this time.</param>
-/// <param name="Rows">Its rows of metadata.</param>
-/// <param name="Bytes">Their compressed size.</param>
-public sealed record CheckpointEntry(string Name, DateTimeOffset TakenAt, long Rows, long Bytes);
-
 /// <summary>A topic that can be undeleted.</summary>
 public sealed record DeletedTopicEntry(Guid Id, string Name, DateTimeOffset DeletedAt);
 
@@ -52,11 +46,11 @@ public sealed record DeletedTopicEntry(Guid Id, string Name, DateTimeOffset Dele
 /// <param name="BackupAt">The time of the newest backup's checkpoint.</param>
 /// <param name="Problem">Why no checkpoints are written. Null if they are.</param>
 public sealed record RecoveryStatus(
-    IReadOnlyList<CheckpointEntry> Checkpoints, IReadOnlyList<DeletedTopicEntry> DeletedTopics, TimeSpan Window, DateTimeOffset? BackupAt,
+    IReadOnlyList<CheckpointInfo> Checkpoints, IReadOnlyList<DeletedTopicEntry> DeletedTopics, TimeSpan Window, DateTimeOffset? BackupAt,
     string? Problem);
 
 /// <summary>A checkpoint that is kept for a running backup.</summary>
-public sealed record BackupHold(Guid Id, Guid ClusterId, CheckpointEntry Checkpoint);
+public sealed record BackupHold(Guid Id, Guid ClusterId, CheckpointInfo Checkpoint);
 
 /// <summary>A restore or rebuild, for the audit log. No server runs while they do.</summary>
 public sealed record RestoreNote(bool IsRebuild, string Details);

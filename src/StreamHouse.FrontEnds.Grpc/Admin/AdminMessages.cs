@@ -2,6 +2,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Services.Messages;
 
 namespace StreamHouse.FrontEnds.Grpc.Admin;
 
@@ -24,7 +25,7 @@ internal static class AdminMessages
             },
             CreatedMs = topic.CreatedAt.ToUnixTimeMilliseconds(),
         };
-        message.Children.AddRange((topic.Splits?.Children ?? []).Select(ChildOf));
+        message.Children.AddRange((topic.Splits?.Children ?? []).Select(AnswerMessages.ToMessage));
         if (factor is not null)
         {
             message.ReplicationFactor = factor.Value;
@@ -80,20 +81,4 @@ internal static class AdminMessages
         TopicDurability.Object => Durability.Object,
         _ => throw new BrokerException(BrokerErrorCode.InvalidRequest, $"Durability {durability} is not supported; use local, quorum or object."),
     };
-
-    private static ChildPartition ChildOf(PartitionSplit split)
-    {
-        ChildPartition child = new()
-        {
-            Partition = split.Child,
-            Parent = split.Parent,
-            StartedMs = split.StartedAt.ToUnixTimeMilliseconds(),
-            OpenedMs = split.OpenedAt?.ToUnixTimeMilliseconds() ?? 0,
-        };
-        if (split.SplitOffset is { } offset)
-        {
-            child.SplitOffset = offset;
-        }
-        return child;
-    }
 }

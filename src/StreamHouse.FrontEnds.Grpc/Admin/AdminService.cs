@@ -6,8 +6,10 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Grpc.Errors;
 using StreamHouse.FrontEnds.Grpc.Security;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Services.Insight;
 using StreamHouse.Services.Inspection;
 using StreamHouse.Services.Listening;
+using StreamHouse.Services.Messages;
 using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Rights;
@@ -22,7 +24,6 @@ internal sealed class AdminService(IBroker broker, ServerIdentity identity, Time
     private const int PageDefault = 100;
     private const int PageMax = 1000;
 
-    private readonly CostService _cost = new(broker);
     private readonly OffsetService _offsets = new(broker);
     private readonly SegmentService _segments = new(broker);
     private readonly StatusService _status = new(broker, identity, clock);
@@ -155,8 +156,8 @@ internal sealed class AdminService(IBroker broker, ServerIdentity identity, Time
     public override Task<GetStatusResponse> GetStatus(GetStatusRequest request, ServerCallContext context) =>
         _status.GetStatusAsync(request, context.Caller(), context.CancellationToken);
 
-    public override Task<GetCostResponse> GetCost(GetCostRequest request, ServerCallContext context) =>
-        _cost.GetCostAsync(request, context.CancellationToken);
+    public override async Task<GetCostResponse> GetCost(GetCostRequest request, ServerCallContext context) => AnswerMessages.ToMessage(
+        await broker.MeasureCostAsync(request.HasHours ? request.Hours : null, request.HasTopic ? request.Topic : null, context.CancellationToken));
 
     private Topic Describe(ServerCallContext context, TopicDescription topic, int? factor = null) => AdminMessages.Of(
         context.Caller().May(Right.DescribeTopicSettings, topic.Name) ? topic : topic with { Config = TopicConfig.Default },

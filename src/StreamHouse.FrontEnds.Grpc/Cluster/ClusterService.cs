@@ -30,8 +30,7 @@ internal sealed class ClusterService(IBroker broker, IHostApplicationLifetime li
         response.Agents.AddRange(request.AgentId.Length > 0
             ? [ClusterMessages.Of(report.Require(request.AgentId), withPartitions: true)]
             : report.Agents.Select(a => ClusterMessages.Of(a, withPartitions: false)));
-        response.Leaderless.AddRange(report.Leaderless.Select(
-            l => new DescribeClusterResponse.Types.Leaderless { Partition = ClusterMessages.Of(l.Partition), Reason = l.Reason }));
+        response.Leaderless.AddRange(report.Leaderless.Select(AnswerMessages.ToMessage));
         return response;
     }
 
@@ -43,7 +42,7 @@ internal sealed class ClusterService(IBroker broker, IHostApplicationLifetime li
         AssignmentPage page = await broker.Cluster.Admin.ListAssignmentsAsync(query, context.CancellationToken);
         return new ListAssignmentsResponse
         {
-            Assignments = { page.Assignments.Select(ClusterMessages.Of) }, NextPageToken = page.NextPageToken ?? "",
+            Assignments = { page.Assignments.Select(AnswerMessages.ToMessage) }, NextPageToken = page.NextPageToken ?? "",
         };
     }
 
@@ -83,13 +82,8 @@ internal sealed class ClusterService(IBroker broker, IHostApplicationLifetime li
         return new MovePartitionResponse();
     }
 
-    public override async Task<RebalanceResponse> Rebalance(RebalanceRequest request, ServerCallContext context)
-    {
-        RebalanceResponse response = new();
-        response.Moves.AddRange((await Changes(context).RebalanceAsync(request.DryRun, context.CancellationToken)).Select(
-            m => new RebalanceResponse.Types.Move { Partition = ClusterMessages.Of(m.Partition), FromAgent = m.From ?? "", ToAgent = m.To ?? "" }));
-        return response;
-    }
+    public override async Task<RebalanceResponse> Rebalance(RebalanceRequest request, ServerCallContext context) =>
+        new() { Moves = { (await Changes(context).RebalanceAsync(request.DryRun, context.CancellationToken)).Select(AnswerMessages.ToMessage) } };
 
     public override Task<ListSettingsResponse> ListSettings(ListSettingsRequest request, ServerCallContext context)
     {
@@ -123,10 +117,12 @@ internal sealed class ClusterService(IBroker broker, IHostApplicationLifetime li
     }
 
     public override async Task<ListNodesResponse> ListNodes(ListNodesRequest request, ServerCallContext context) =>
-        NodeMessages.Of(await RaftNodes.ListAsync(broker, nodes, context.CancellationToken));
+        AnswerMessages.ToMessage(await RaftNodes.ListAsync(broker, nodes, context.CancellationToken));
 
-    public override async Task<CheckNodesResponse> CheckNodes(CheckNodesRequest request, ServerCallContext context) =>
-        new() { Nodes = { (await broker.Cluster.CheckNodesAsync(nodes, NullIfEmpty(request.Name), context.CancellationToken)).Select(NodeMessages.Of) } };
+    public override async Task<CheckNodesResponse> CheckNodes(CheckNodesRequest request, ServerCallContext context) => new()
+    {
+        Nodes = { (await broker.Cluster.CheckNodesAsync(nodes, NullIfEmpty(request.Name), context.CancellationToken)).Select(AnswerMessages.ToMessage) },
+    };
 
     public override async Task<JoinNodeResponse> JoinNode(JoinNodeRequest request, ServerCallContext context)
     {

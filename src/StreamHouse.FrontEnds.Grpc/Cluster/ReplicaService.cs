@@ -1,8 +1,11 @@
 using Grpc.Core;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
+using StreamHouse.FrontEnds.Grpc.Errors;
 using StreamHouse.FrontEnds.Grpc.Security;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Inspection;
+using StreamHouse.Services.Messages;
 using StreamHouse.Services.Replicas;
 using StreamHouse.Services.Security;
 using TopicDescription = StreamHouse.Contracts.Topics.TopicDescription;
@@ -17,7 +20,7 @@ internal sealed class ReplicaService(IBroker broker) : Rpc.V1.ReplicaService.Rep
         ReplicaFilter filter = Enum.IsDefined(request.Filter)
             ? (ReplicaFilter)request.Filter
             : throw new BrokerException(BrokerErrorCode.InvalidRequest, $"This server knows no filter {request.Filter}.");
-        return ReplicaMessages.Of(await ReplicaBrowser.ListAsync(
+        return AnswerMessages.ToMessage(await ReplicaBrowser.ListAsync(
             broker, await ScopeAsync(request.Topic, request.HasPartition ? request.Partition : null), filter,
             Page.Of(request.Skip, request.HasLimit ? request.Limit : null), context.CancellationToken));
     }
@@ -44,12 +47,18 @@ internal sealed class ReplicaService(IBroker broker) : Rpc.V1.ReplicaService.Rep
     {
         IEnumerable<Election> elections = await Changes(context).ElectPreferredAsync(
             await ScopeAsync(request.Topic, request.HasPartition ? request.Partition : null), context.CancellationToken);
-        return new ElectLeadersResponse { Elections = { elections.Select(ReplicaMessages.Of) } };
+        return new ElectLeadersResponse { Elections = { elections.Select(ToMessage) } };
     }
 
     public override async Task<RecoverPartitionResponse> RecoverPartition(RecoverPartitionRequest request, ServerCallContext context) =>
-        ReplicaMessages.Of(await Changes(context).RecoverAsync(
+        AnswerMessages.ToMessage(await Changes(context).RecoverAsync(
             await broker.RequireAsync(request.Topic), request.Partition, dryRun: !request.Execute, context.CancellationToken));
+
+    private static ElectLeadersResponse.Types.Election ToMessage(Election election) => new()
+    {
+        Partition = election.Partition.ToMessage(),
+        Error = election.Refusal is { } refusal ? BrokerErrors.Detail(refusal.Code, refusal.Message) : null,
+    };
 
     private async Task<ReplicaScope> ScopeAsync(string topic, int? partition) =>
         new(topic.Length > 0 ? await broker.RequireAsync(topic) : null, partition);

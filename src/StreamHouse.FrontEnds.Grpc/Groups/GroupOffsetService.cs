@@ -3,6 +3,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Grpc.Errors;
+using StreamHouse.Records;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Messages;
 using StreamHouse.Services.Routing;
@@ -69,7 +70,7 @@ internal sealed class GroupOffsetService(IBroker broker)
             Generation = group.Generation,
             LeaderId = group.LeaderId,
             ServerAssigns = group.Type == GroupType.Consumer,
-            Waiting = { (await new CheckedSplits(broker, caller).ListWaitingAsync(group.Group, ct)).Select(ElasticityMessages.Of) },
+            Waiting = { (await new CheckedSplits(broker, caller).ListWaitingAsync(group.Group, ct)).Select(AnswerMessages.ToMessage) },
         };
         foreach (StreamHouse.Contracts.Groups.GroupMember member in group.Members)
         {

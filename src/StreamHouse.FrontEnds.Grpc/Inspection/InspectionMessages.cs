@@ -1,4 +1,3 @@
-using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Grpc.Admin;
@@ -43,36 +42,6 @@ internal static class InspectionMessages
         return message;
     }
 
-    public static PartitionState Of(PartitionRow row) => new()
-    {
-        Partition = row.Partition,
-        Leader = row.Leader ?? "",
-        LeaderEpoch = row.LeaderEpoch,
-        LogStartOffset = row.LogStartOffset,
-        TieredEndOffset = row.TieredEndOffset,
-        HighWatermark = row.HighWatermark,
-        LogEndOffset = row.LogEndOffset,
-    };
-
-    public static ListTopicSettingsResponse.Types.Setting Of(SettingRow row) => new()
-    {
-        Name = row.Name, Value = row.Value, DefaultValue = row.Default, IsSet = row.IsSet, HasEffect = row.HasEffect, Help = row.Help,
-        Accepted = row.Accepted, Choices = { row.Choices },
-    };
-
-    public static MapObjectsResponse Of(ObjectMap map) => new()
-    {
-        Total = map.Total,
-        Partitions = { map.Partitions.Select(Of) },
-        Objects =
-        {
-            map.Objects.Select(o => new MapObjectsResponse.Types.StoredObject
-            {
-                Key = o.Key, Bytes = o.Bytes, CommittedMs = o.CommittedAt.ToUnixTimeMilliseconds(),
-            }),
-        },
-    };
-
     public static SearchGroupsResponse.Types.Entry Of(FoundGroup found) => new()
     {
         Group = found.Group.Group,
@@ -81,67 +50,4 @@ internal static class InspectionMessages
         Lag = found.Lag,
         History = new() { TimesMs = { found.History.TimesMs }, Lags = { found.History.Total } },
     };
-
-    public static ListMembersResponse.Types.Member Of(MemberRow row)
-    {
-        ListMembersResponse.Types.Member message = new()
-        {
-            MemberId = row.MemberId, ClientId = row.ClientId, ClientHost = row.ClientHost, PartitionCount = row.PartitionCount,
-            Partitions = { row.Partitions.Select(Of) },
-        };
-        if (row.InstanceId is { } instance)
-        {
-            message.InstanceId = instance;
-        }
-        return message;
-    }
-
-    public static GetGroupLagResponse Of(LagReport report) => new()
-    {
-        Total = report.Total,
-        PartitionCount = report.PartitionCount,
-        Partitions = { report.Partitions.Select(Of) },
-        Topics = { report.Topics },
-        History = new() { TimesMs = { report.History?.TimesMs ?? [] }, Lags = { report.History?.Lags ?? [] } },
-    };
-
-    public static ResetMove Of(OffsetMove move) => new()
-    {
-        Topic = move.Topic, Partition = move.Partition, FromOffset = move.From, ToOffset = move.To, ReadAgain = move.ReadAgain,
-        Skipped = move.Skipped, Lag = move.Lag, Note = move.Note ?? "",
-    };
-
-    public static PartitionName Of(NamedPartition named) => new() { Topic = named.Topic, Partition = named.Partition };
-
-    private static MapObjectsResponse.Types.Lane Of(MappedPartition lane) => new()
-    {
-        Partition = lane.Partition,
-        LogStartOffset = lane.LogStartOffset,
-        TieredEndOffset = lane.TieredEndOffset,
-        HighWatermark = lane.HighWatermark,
-        Slices =
-        {
-            lane.Slices.Select(s => new MapObjectsResponse.Types.Slice
-            {
-                BaseOffset = s.BaseOffset, EndOffset = s.EndOffset, Bytes = s.Bytes, ObjectIndex = s.ObjectIndex,
-            }),
-        },
-    };
-
-    private static GetGroupLagResponse.Types.Row Of(PartitionLag row)
-    {
-        GetGroupLagResponse.Types.Row message = new()
-        {
-            Topic = row.Topic, Partition = row.Partition, EndOffset = row.EndOffset, History = { row.History ?? [] },
-        };
-        if (row is { CommittedOffset: { } committed, Lag: { } lag })
-        {
-            (message.CommittedOffset, message.Lag) = (committed, lag);
-        }
-        if (row.MemberId is { } owner)
-        {
-            message.MemberId = owner;
-        }
-        return message;
-    }
 }

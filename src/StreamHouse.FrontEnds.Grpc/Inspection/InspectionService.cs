@@ -1,6 +1,5 @@
 using Grpc.Core;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Grpc.Groups;
@@ -25,7 +24,7 @@ internal sealed class InspectionService(IBroker broker, TimeProvider clock, Flee
     public override async Task<SearchTopicsResponse> SearchTopics(SearchTopicsRequest request, ServerCallContext context)
     {
         Caller caller = context.Caller();
-        TopicSearch search = new(request.Search, (TopicOrder)request.Order, request.OnlyPaused);
+        TopicSearch search = new(request.Search, (Client.TopicOrder)request.Order, request.OnlyPaused);
         FoundTopics found = await _topics.SearchAsync(caller, search, PageOf(request.Page), context.CancellationToken);
         Dictionary<TopicId, long> records =
             request.WithRecords ? await _records.ReadAsync(found.Topics.Select(t => t.Topic), context.CancellationToken) : [];
@@ -50,7 +49,7 @@ internal sealed class InspectionService(IBroker broker, TimeProvider clock, Flee
         return new ListPartitionsResponse
         {
             Topic = InspectionMessages.Of(topic, await _topics.MeasureAsync(topic, context.CancellationToken), broker.FactorOf(topic)),
-            Partitions = { rows.Select(InspectionMessages.Of) },
+            Partitions = { rows.Select(AnswerMessages.ToMessage) },
         };
     }
 
@@ -60,10 +59,10 @@ internal sealed class InspectionService(IBroker broker, TimeProvider clock, Flee
     };
 
     public override async Task<ListTopicSettingsResponse> ListTopicSettings(ListTopicSettingsRequest request, ServerCallContext context) =>
-        new() { Settings = { TopicBrowser.ListSettings(await broker.RequireAsync(request.Topic)).Select(InspectionMessages.Of) } };
+        new() { Settings = { TopicBrowser.ListSettings(await broker.RequireAsync(request.Topic)).Select(AnswerMessages.ToMessage) } };
 
     public override async Task<MapObjectsResponse> MapObjects(MapObjectsRequest request, ServerCallContext context) =>
-        InspectionMessages.Of(await _topics.MapObjectsAsync(
+        AnswerMessages.ToMessage(await _topics.MapObjectsAsync(
             await broker.RequireAsync(request.Topic), PageOf(request.Page, TopicBrowser.MappedPartitionsMax), request.FromOffset,
             request.HasSlices ? request.Slices : null, context.CancellationToken));
 
@@ -83,7 +82,7 @@ internal sealed class InspectionService(IBroker broker, TimeProvider clock, Flee
     {
         GroupBrowser browser = new(broker, context.Caller());
         GroupDescription group = await browser.RequireAsync(request.Group, context.CancellationToken);
-        IReadOnlyList<WaitingChild> waiting =
+        IReadOnlyList<Client.WaitingPartitionInfo> waiting =
             await new CheckedSplits(broker, context.Caller()).ListWaitingAsync(group.Group, context.CancellationToken);
         return new ListMembersResponse
         {
@@ -91,8 +90,8 @@ internal sealed class InspectionService(IBroker broker, TimeProvider clock, Flee
             Protocol = group.Protocol,
             Generation = group.Generation,
             Total = group.Members.Count,
-            Members = { browser.ListMembers(group, PageOf(request.Page, GroupBrowser.RowsMax)).Select(InspectionMessages.Of) },
-            Waiting = { waiting.Select(ElasticityMessages.Of) },
+            Members = { browser.ListMembers(group, PageOf(request.Page, GroupBrowser.RowsMax)).Select(AnswerMessages.ToMessage) },
+            Waiting = { waiting.Select(AnswerMessages.ToMessage) },
         };
     }
 
@@ -101,17 +100,14 @@ internal sealed class InspectionService(IBroker broker, TimeProvider clock, Flee
         LagQuery query = new(
             request.HasTopic ? (await broker.RequireAsync(request.Topic)).Name : null, request.ByLag, HasHistory: true,
             PageOf(request.Page, GroupBrowser.RowsMax));
-        return InspectionMessages.Of(
+        return AnswerMessages.ToMessage(
             await new GroupBrowser(broker, context.Caller()).MeasureLagAsync(request.Group, query, context.CancellationToken));
     }
 
-    public override async Task<PreviewResetResponse> PreviewReset(PreviewResetRequest request, ServerCallContext context)
-    {
-        ResetPlan plan = await new OffsetResets(broker, context.Caller()).PreviewAsync(
+    public override async Task<PreviewResetResponse> PreviewReset(PreviewResetRequest request, ServerCallContext context) =>
+        AnswerMessages.ToMessage(await new OffsetResets(broker, context.Caller()).PreviewAsync(
             request.Group, [.. request.Topics.Select(t => new ResetScope { Topic = t.Topic, Partitions = t.Partitions })],
-            (ResetTarget)request.Target, request.Value, context.CancellationToken);
-        return new() { Moves = { plan.Moves.Select(InspectionMessages.Of) }, Unchanged = { plan.Unchanged.Select(InspectionMessages.Of) } };
-    }
+            (ResetTarget)request.Target, request.Value, context.CancellationToken));
 
     public override async Task<ApplyResetResponse> ApplyReset(ApplyResetRequest request, ServerCallContext context)
     {

@@ -1,9 +1,11 @@
 using Grpc.Core;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.FrontEnds.Grpc.Admin;
 using StreamHouse.FrontEnds.Grpc.Security;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Services.Messages;
 using StreamHouse.Services.Security;
 
 namespace StreamHouse.FrontEnds.Grpc.Mirrors;
@@ -12,7 +14,7 @@ namespace StreamHouse.FrontEnds.Grpc.Mirrors;
 internal sealed class MirrorService(IBroker broker) : Rpc.V1.MirrorService.MirrorServiceBase
 {
     public override async Task<DescribeMirrorsResponse> DescribeMirrors(DescribeMirrorsRequest request, ServerCallContext context) =>
-        MirrorMessages.Of(await For(context).DescribeAsync(request.HasTopic ? request.Topic : null, context.CancellationToken), request.HasTopic);
+        AnswerMessages.ToMessage(await For(context).DescribeAsync(request.HasTopic ? request.Topic : null, context.CancellationToken));
 
     public override async Task<CreateMirrorsResponse> CreateMirrors(CreateMirrorsRequest request, ServerCallContext context)
     {
@@ -26,32 +28,24 @@ internal sealed class MirrorService(IBroker broker) : Rpc.V1.MirrorService.Mirro
             BytesPerSecond = request.BytesPerSecond,
             Durability = AdminMessages.DurabilityOf(request.Durability),
         };
-        IReadOnlyList<MirrorStatus> created = await For(context).CreateAsync(wanted, context.CancellationToken);
-        return new CreateMirrorsResponse { Mirrors = { created.Select(mirror => MirrorMessages.Of(mirror, withPartitions: false)) } };
+        IReadOnlyList<MirrorInfo> created = await For(context).CreateAsync(wanted, context.CancellationToken);
+        return new CreateMirrorsResponse { Mirrors = { created.Select(AnswerMessages.ToMessage) } };
     }
 
     public override async Task<PauseMirrorResponse> PauseMirror(PauseMirrorRequest request, ServerCallContext context) =>
-        new() { Mirror = MirrorMessages.Of(await For(context).PauseAsync(request.Topic, context.CancellationToken)) };
+        new() { Mirror = (await For(context).PauseAsync(request.Topic, context.CancellationToken)).ToMessage() };
 
     public override async Task<ResumeMirrorResponse> ResumeMirror(ResumeMirrorRequest request, ServerCallContext context) =>
-        new() { Mirror = MirrorMessages.Of(await For(context).ResumeAsync(request.Topic, context.CancellationToken)) };
+        new() { Mirror = (await For(context).ResumeAsync(request.Topic, context.CancellationToken)).ToMessage() };
 
     public override async Task<LimitMirrorResponse> LimitMirror(LimitMirrorRequest request, ServerCallContext context) =>
-        new() { Mirror = MirrorMessages.Of(await For(context).LimitAsync(request.Topic, request.BytesPerSecond, context.CancellationToken)) };
+        new() { Mirror = (await For(context).LimitAsync(request.Topic, request.BytesPerSecond, context.CancellationToken)).ToMessage() };
 
     public override async Task<PromoteMirrorResponse> PromoteMirror(PromoteMirrorRequest request, ServerCallContext context) =>
-        new() { Mirror = MirrorMessages.Of(await For(context).PromoteAsync(request.Topic, (Promotion)request.Mode, context.CancellationToken)) };
+        new() { Mirror = (await For(context).PromoteAsync(request.Topic, (Promotion)request.Mode, context.CancellationToken)).ToMessage() };
 
-    public override async Task<ResetMirrorResponse> ResetMirror(ResetMirrorRequest request, ServerCallContext context)
-    {
-        MirrorRestart restart = await For(context).ResetAsync(request.Topic, context.CancellationToken);
-        ResetMirrorResponse response = new() { Mirror = MirrorMessages.Of(restart.Mirror) };
-        if (restart.Branch is { } branch)
-        {
-            response.Branch = branch;
-        }
-        return response;
-    }
+    public override async Task<ResetMirrorResponse> ResetMirror(ResetMirrorRequest request, ServerCallContext context) =>
+        (await For(context).ResetAsync(request.Topic, context.CancellationToken)).ToResetMessage();
 
     public override async Task<FailBackMirrorResponse> FailBackMirror(FailBackMirrorRequest request, ServerCallContext context)
     {
@@ -62,13 +56,7 @@ internal sealed class MirrorService(IBroker broker) : Rpc.V1.MirrorService.Mirro
             CopiesAcls = request.Acls,
             BytesPerSecond = request.BytesPerSecond,
         };
-        MirrorRestart restart = await For(context).FailBackAsync(request.Topic, wanted, context.CancellationToken);
-        FailBackMirrorResponse response = new() { Mirror = MirrorMessages.Of(restart.Mirror), StrayOffsets = restart.StrayOffsets };
-        if (restart.Branch is { } branch)
-        {
-            response.Branch = branch;
-        }
-        return response;
+        return (await For(context).FailBackAsync(request.Topic, wanted, context.CancellationToken)).ToFailbackMessage();
     }
 
     public override async Task<DeleteMirrorResponse> DeleteMirror(DeleteMirrorRequest request, ServerCallContext context) =>

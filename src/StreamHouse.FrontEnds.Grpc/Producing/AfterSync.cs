@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
-using StreamHouse.Contracts.Threading;
+using StreamHouse.Threads;
 
 namespace StreamHouse.FrontEnds.Grpc.Producing;
 
-/// <summary>Awaits an append, and resumes on the thread that has synced it. See <see cref="SyncingThread"/>.</summary>
+/// <summary>Awaits an append, and resumes on the thread that has synced it. See <see cref="CurrentWork.AcknowledgeAfter"/>.</summary>
 internal readonly struct AfterSync(Task append) : ICriticalNotifyCompletion
 {
     public bool IsCompleted => append.IsCompleted;
@@ -12,7 +12,7 @@ internal readonly struct AfterSync(Task append) : ICriticalNotifyCompletion
 
     public void OnCompleted(Action continuation) => UnsafeOnCompleted(continuation);
 
-    public void UnsafeOnCompleted(Action continuation) => SyncingThread.ContinueAfter(append, continuation);
+    public void UnsafeOnCompleted(Action continuation) => CurrentWork.AcknowledgeAfter(append, continuation);
 
     public void GetResult() => append.GetAwaiter().GetResult();
 }

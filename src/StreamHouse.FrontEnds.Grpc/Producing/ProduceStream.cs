@@ -1,7 +1,6 @@
 using Grpc.Core;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.FrontEnds.Grpc.Errors;
 using StreamHouse.FrontEnds.Grpc.Limits;
 using StreamHouse.Rpc.V1;
@@ -10,6 +9,7 @@ using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Limits;
 using StreamHouse.Services.Security.Web;
+using StreamHouse.Threads;
 
 namespace StreamHouse.FrontEnds.Grpc.Producing;
 
@@ -132,7 +132,7 @@ internal sealed class ProduceStream(
                     }
                     else if (++inTurn > AnswersInTurnMax)
                     {
-                        await SharedThread.LeaveAsync();
+                        await CurrentWork.MayBeLongAsync();
                     }
                     await responses.AddAsync(ResponseOf(answer, await answer.Append));
                     _pending.Answered(answer);
@@ -142,7 +142,7 @@ internal sealed class ProduceStream(
         }
         finally
         {
-            await SharedThread.LeaveAsync();
+            await CurrentWork.MayBeLongAsync();
             _pending.Abandon();
         }
     }

@@ -5,6 +5,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Recovery;
 using StreamHouse.FrontEnds.Grpc.Security;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Services.Messages;
 using StreamHouse.Services.Security;
 
 namespace StreamHouse.FrontEnds.Grpc.Recovery;
@@ -12,22 +13,11 @@ namespace StreamHouse.FrontEnds.Grpc.Recovery;
 /// <summary>Serves <c>streamhouse.v1.RecoveryService</c>.</summary>
 internal sealed class RecoveryService(IBroker broker) : Rpc.V1.RecoveryService.RecoveryServiceBase
 {
-    public override async Task<ListCheckpointsResponse> ListCheckpoints(ListCheckpointsRequest request, ServerCallContext context)
-    {
-        RecoveryStatus status = await For(context).DescribeAsync(context.CancellationToken);
-        ListCheckpointsResponse response = new()
-        {
-            Checkpoints = { status.Checkpoints.Select(Of) }, WindowMs = (long)status.Window.TotalMilliseconds, Problem = status.Problem ?? "",
-        };
-        if (status.BackupAt is { } at)
-        {
-            response.BackupAtMs = at.ToUnixTimeMilliseconds();
-        }
-        return response;
-    }
+    public override async Task<ListCheckpointsResponse> ListCheckpoints(ListCheckpointsRequest request, ServerCallContext context) =>
+        (await For(context).DescribeAsync(context.CancellationToken)).ToMessage();
 
     public override async Task<CreateCheckpointResponse> CreateCheckpoint(CreateCheckpointRequest request, ServerCallContext context) =>
-        new() { Checkpoint = await For(context).CreateCheckpointAsync(request.DryRun, context.CancellationToken) is { } created ? Of(created) : null };
+        new() { Checkpoint = (await For(context).CreateCheckpointAsync(request.DryRun, context.CancellationToken))?.ToMessage() };
 
     public override async Task<BranchTopicResponse> BranchTopic(BranchTopicRequest request, ServerCallContext context)
     {
@@ -38,12 +28,7 @@ internal sealed class RecoveryService(IBroker broker) : Rpc.V1.RecoveryService.R
             IsDryRun = request.DryRun,
             Replaces = request.Replace,
         };
-        BranchResult result = await For(context).BranchAsync(branch, request.Groups, context.CancellationToken);
-        return new BranchTopicResponse
-        {
-            Topic = result.Topic.Name, Partitions = result.Topic.Partitions, Checkpoint = Of(result.Checkpoint), Records = result.Records,
-            LaterRecords = result.LaterRecords, Groups = { result.Groups }, IncompletePartitions = { result.Incomplete },
-        };
+        return (await For(context).BranchAsync(branch, request.Groups, context.CancellationToken)).ToMessage();
     }
 
     public override async Task<ListBranchesResponse> ListBranches(ListBranchesRequest request, ServerCallContext context) =>
@@ -52,17 +37,13 @@ internal sealed class RecoveryService(IBroker broker) : Rpc.V1.RecoveryService.R
     public override async Task<ListDeletedTopicsResponse> ListDeletedTopics(ListDeletedTopicsRequest request, ServerCallContext context)
     {
         (List<DeletedTopicEntry> topics, TimeSpan window) = await For(context).ListDeletedAsync(context.CancellationToken);
-        return new ListDeletedTopicsResponse
-        {
-            Topics = { topics.Select(t => new RecoverableTopic { Id = $"{t.Id}", Name = t.Name, DeletedAtMs = t.DeletedAt.ToUnixTimeMilliseconds() }) },
-            WindowMs = (long)window.TotalMilliseconds,
-        };
+        return new ListDeletedTopicsResponse { Topics = { topics.Select(AnswerMessages.ToMessage) }, WindowMs = (long)window.TotalMilliseconds };
     }
 
     public override async Task<BeginBackupResponse> BeginBackup(BeginBackupRequest request, ServerCallContext context)
     {
         BackupHold hold = await For(context).BeginBackupAsync(request.HasAtMs ? TimeOf(request.AtMs) : null, request.Target, context.CancellationToken);
-        return new BeginBackupResponse { Hold = $"{hold.Id}", ClusterId = $"{hold.ClusterId}", Checkpoint = Of(hold.Checkpoint) };
+        return new BeginBackupResponse { Hold = $"{hold.Id}", ClusterId = $"{hold.ClusterId}", Checkpoint = hold.Checkpoint.ToMessage() };
     }
 
     public override async Task<RenewBackupResponse> RenewBackup(RenewBackupRequest request, ServerCallContext context)
@@ -89,9 +70,6 @@ internal sealed class RecoveryService(IBroker broker) : Rpc.V1.RecoveryService.R
         await For(context).EndBackupAsync(request.Hold, request.IsComplete, context.CancellationToken);
         return new EndBackupResponse();
     }
-
-    private static MetadataCheckpoint Of(CheckpointEntry entry) =>
-        new() { Name = entry.Name, TakenAtMs = entry.TakenAt.ToUnixTimeMilliseconds(), Rows = entry.Rows, Bytes = entry.Bytes };
 
     private static DateTimeOffset TimeOf(long ms) =>
         DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(ms, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()));

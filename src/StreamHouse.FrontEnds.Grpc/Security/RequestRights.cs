@@ -86,8 +86,6 @@ internal sealed class RequestRights(IBroker broker) : Interceptor
         ListNodesRequest or CheckNodesRequest => [new(RightTo.DescribeNodes)],
         JoinNodeRequest or LeaveNodeRequest => [new(RightTo.ChangeNodes)],
         ListReplicasRequest => [new(RightTo.DescribeReplicas)],
-        MoveReplicasRequest or UndoMoveRequest or SetReplicationFactorRequest => [new(RightTo.ChangeReplicas)],
-        ElectLeadersRequest or RecoverPartitionRequest => [new(RightTo.ChangeReplicas)],
         ListSettingsRequest or ListServerSettingsRequest => [new(RightTo.DescribeClusterSettings)],
         ChangeSettingsRequest { Group.Length: > 0 } r => [new(RightTo.AlterGroupSettings, r.Group)],
         ChangeSettingsRequest => [new(RightTo.AlterClusterSettings)],
@@ -111,9 +109,6 @@ internal sealed class RequestRights(IBroker broker) : Interceptor
 
         // CheckedMirrors demands the right to describe a topic that the request names.
         DescribeMirrorsRequest => [new(RightTo.DescribeMirrors)],
-        CreateMirrorsRequest or PauseMirrorRequest or ResumeMirrorRequest or LimitMirrorRequest => [new(RightTo.ChangeMirrors)],
-        PromoteMirrorRequest or ResetMirrorRequest or FailBackMirrorRequest => [new(RightTo.ChangeMirrors)],
-        DeleteMirrorRequest or DeleteMirrorPatternRequest => [new(RightTo.ChangeMirrors)],
 
         // CheckedLoads demands the right to describe a topic that the request names.
         DescribeLoadsRequest or PlanBalanceRequest => [new(RightTo.DescribeLoads)],
@@ -134,6 +129,10 @@ internal sealed class RequestRights(IBroker broker) : Interceptor
 
         // Appender checks each batch, also those of streams. CheckedRules knows who may change which password.
         ProduceRequest or ChangePasswordRequest => [],
+
+        // Every other request of these services changes something.
+        IMessage { Descriptor.File: var file } when file == MirrorReflection.Descriptor => [new(RightTo.ChangeMirrors)],
+        IMessage { Descriptor.File: var file } when file == ReplicaReflection.Descriptor => [new(RightTo.ChangeReplicas)],
         _ => throw new InvalidOperationException($"The rights of {request.GetType().Name} are not defined."),
     };
 

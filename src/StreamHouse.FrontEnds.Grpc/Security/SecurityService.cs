@@ -1,5 +1,6 @@
 using Grpc.Core;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Services.Messages;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Limits;
 using StreamHouse.Services.Security.Logins;
@@ -85,7 +86,7 @@ internal sealed class SecurityService : Rpc.V1.SecurityService.SecurityServiceBa
     {
         ListQuotasResponse response = new();
         response.Entries.AddRange(Rules(context).ListQuotas().OrderBy(q => q.Entity.ToString(), StringComparer.Ordinal).Select(
-            quota => new ListQuotasResponse.Types.Entry { Target = Write(quota.Entity), Values = { quota.Values.ToDictionary() } }));
+            quota => new ListQuotasResponse.Types.Entry { Target = quota.Entity.ToMessage(), Values = { quota.Values.ToDictionary() } }));
         return Task.FromResult(response);
     }
 
@@ -119,22 +120,4 @@ internal sealed class SecurityService : Rpc.V1.SecurityService.SecurityServiceBa
         Host = acl.Host,
         IsDenial = acl.Permission == AclPermission.Deny,
     };
-
-    private static QuotaTarget Write(QuotaEntity entity)
-    {
-        QuotaTarget target = new();
-        if (entity.User is { } user)
-        {
-            target.User = user;
-        }
-        if (entity.ClientId is { } clientId)
-        {
-            target.ClientId = clientId;
-        }
-        if (entity.Ip is { } ip)
-        {
-            target.Ip = ip;
-        }
-        return target;
-    }
 }

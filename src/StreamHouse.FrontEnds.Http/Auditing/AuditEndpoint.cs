@@ -19,6 +19,6 @@ internal static class AuditEndpoint
         AuditSearch search = new(
             user, action, outcome, text, from is null ? null : Arguments.TimestampMs(nameof(from), from),
             to is null ? null : Arguments.TimestampMs(nameof(to), to), before, limit);
-        return Results.Json(await reader.ListAsync(context.Caller(), search, context.RequestAborted), ApiJson.Context.AuditEntries);
+        return ApiJson.Answer(await reader.ListAsync(context.Caller(), search, context.RequestAborted));
     }
 }

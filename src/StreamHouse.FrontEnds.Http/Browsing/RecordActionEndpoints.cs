@@ -34,7 +34,7 @@ internal static class RecordActionEndpoints
 
     private static async Task LookupAsync(string topic, string? decoding, int? bytesMax, HttpContext context, RecordSearch search)
     {
-        RecordLookup body = await JsonBody.ReadAsync(context, ApiJson.Context.RecordLookup);
+        RecordLookup body = await JsonBody.ReadAsync<RecordLookup>(context);
         LookupRecordsRequest request = new()
         {
             Topic = topic, Positions = { Addresses(body.Positions) }, Decoding = SearchParameters.ParseDecoding(decoding), BytesMax = bytesMax ?? 0,
@@ -45,17 +45,16 @@ internal static class RecordActionEndpoints
 
     private static async Task<IResult> ReplayAsync(string topic, HttpContext context, RecordReplayer replayer)
     {
-        RecordReplay body = await JsonBody.ReadAsync(context, ApiJson.Context.RecordReplay);
+        RecordReplay body = await JsonBody.ReadAsync<RecordReplay>(context);
         ReplayRecordsRequest request = new() { Topic = topic, Target = body.Target, Positions = { Addresses(body.Positions) } };
         ReplayRecordsResponse done = await replayer.ReplayAsync(context.Caller(), request, context.RequestAborted);
-        return Results.Json(
-            new RecordReplayAnswer(done.Replayed, Positions(done.Remaining), Positions(done.Failed), done.Problem.Length > 0 ? done.Problem : null),
-            ApiJson.Context.RecordReplayAnswer);
+        return ApiJson.Answer(
+            new RecordReplayAnswer(done.Replayed, Positions(done.Remaining), Positions(done.Failed), done.Problem.Length > 0 ? done.Problem : null));
     }
 
     private static async Task<IResult> SetSchemaAsync(string topic, HttpContext context, RecordRuleAdmin rules)
     {
-        RecordSchemaBody body = await JsonBody.ReadAsync(context, ApiJson.Context.RecordSchemaBody);
+        RecordSchemaBody body = await JsonBody.ReadAsync<RecordSchemaBody>(context);
         ValueSchema schema = new() { Type = body.Type, Text = body.Text, Message = body.Message ?? "" };
         return Answer(await rules.SetSchemaAsync(context.Caller(), topic, schema, context.RequestAborted));
     }
@@ -65,17 +64,16 @@ internal static class RecordActionEndpoints
 
     private static async Task<IResult> SetMasksAsync(string topic, HttpContext context, RecordRuleAdmin rules)
     {
-        RecordMasksBody body = await JsonBody.ReadAsync(context, ApiJson.Context.RecordMasksBody);
+        RecordMasksBody body = await JsonBody.ReadAsync<RecordMasksBody>(context);
         MaskRules masks =
             new() { Paths = { Items(body.Paths) }, Headers = { Items(body.Headers) }, Patterns = { Items(body.Patterns) }, Key = body.Key };
         return Answer(await rules.SetMasksAsync(context.Caller(), topic, masks, context.RequestAborted));
     }
 
-    private static IResult Answer(RecordRulesResponse rules) => Results.Json(
+    private static IResult Answer(RecordRulesResponse rules) => ApiJson.Answer(
         new RecordRulesAnswer(
             rules.Schema is { } s ? new RecordSchemaBody { Type = s.Type, Text = s.Text, Message = s.Message.Length > 0 ? s.Message : null } : null,
-            new RecordMasksBody(rules.Masks.Paths, rules.Masks.Headers, rules.Masks.Patterns, rules.Masks.Key)),
-        ApiJson.Context.RecordRulesAnswer);
+            new RecordMasksBody(rules.Masks.Paths, rules.Masks.Headers, rules.Masks.Patterns, rules.Masks.Key)));
 
     // The serializer does not check the items of a list for null.
     private static IEnumerable<T> Items<T>(IReadOnlyList<T>? list) =>

@@ -68,7 +68,7 @@ internal sealed class SearchEndpoints(RecordSearch search, EventStreams streams)
         }
         catch (BrokerException e) when (context.Response.HasStarted)
         {
-            string problem = JsonSerializer.Serialize(Problem.Of(context, e.Code, e.Message), ApiJson.Context.Problem);
+            string problem = JsonSerializer.Serialize(Problem.Of(context, e.Code, e.Message), ApiJson.Options);
             await context.Response.WriteAsync($"event: problem\ndata: {problem}\n\n", context.RequestAborted);
         }
     }

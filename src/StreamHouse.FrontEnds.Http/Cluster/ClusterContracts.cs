@@ -4,10 +4,7 @@ using StreamHouse.Services.Listening;
 namespace StreamHouse.FrontEnds.Http.Cluster;
 
 /// <summary>Response of <c>GET /v1/cluster</c>.</summary>
-internal sealed record ClusterDetails(Guid ClusterId, IReadOnlyList<AgentDetails> Agents, int Partitions, IReadOnlyList<Leaderless> Leaderless);
-
-/// <summary>A partition without a leader, and why.</summary>
-internal sealed record Leaderless(string Topic, int Partition, string Reason);
+internal sealed record ClusterDetails(Guid ClusterId, IReadOnlyList<AgentDetails> Agents, int Partitions, IReadOnlyList<Client.LeaderlessPartition> Leaderless);
 
 /// <summary>Response of <c>GET /v1/cluster/agents</c>.</summary>
 internal sealed record AgentList(IReadOnlyList<AgentDetails> Agents);
@@ -16,7 +13,7 @@ internal sealed record AgentList(IReadOnlyList<AgentDetails> Agents);
 internal sealed record AgentDetails(
     string Agent, int NodeId, Guid Incarnation, string Role, string State, string? Reason, string? Fault, string Version, string Zone,
     string AgentGroup, int Capacity, int Partitions, int GroupShards, IReadOnlyDictionary<string, string> Addresses,
-    IReadOnlyList<NamedPartition>? Led = null)
+    IReadOnlyList<Client.TopicPartition>? Led = null)
 {
     public static AgentDetails Of(AgentReport agent)
     {
@@ -56,10 +53,7 @@ internal sealed record Rebalance
 }
 
 /// <summary>Response of <c>POST /v1/cluster/rebalance</c>.</summary>
-internal sealed record RebalancePlan(bool Executed, IReadOnlyList<PlannedMove> Moves);
-
-/// <summary>A partition that moves to another agent.</summary>
-internal sealed record PlannedMove(string Topic, int Partition, string? From, string? To);
+internal sealed record RebalancePlan(bool Executed, IReadOnlyList<Client.PartitionMove> Moves);
 
 /// <summary>The settings of the whole cluster by name. Null means that each server uses its own configuration.</summary>
 internal sealed record SharedSettings

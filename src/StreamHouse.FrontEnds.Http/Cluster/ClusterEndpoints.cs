@@ -1,3 +1,4 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.FrontEnds.Http.Requests;
@@ -49,18 +50,17 @@ internal static class ClusterEndpoints
     {
         ClusterReport report = await broker.Cluster.Admin.DescribeAsync(ct);
         ClusterDetails details = new(
-            broker.Server.Status.ClusterId, [.. report.Agents.Select(AgentDetails.Of)], report.Partitions,
-            [.. report.Leaderless.Select(l => new Leaderless(l.Partition.Topic, l.Partition.Partition, l.Reason))]);
-        return Results.Json(details, ApiJson.Context.ClusterDetails);
+            broker.Server.Status.ClusterId, [.. report.Agents.Select(AgentDetails.Of)], report.Partitions, report.Leaderless);
+        return ApiJson.Answer(details);
     }
 
     private static async Task<IResult> ListAgentsAsync(IBroker broker, CancellationToken ct) =>
-        Results.Json(new AgentList([.. (await broker.Cluster.Admin.DescribeAsync(ct)).Agents.Select(AgentDetails.Of)]), ApiJson.Context.AgentList);
+        ApiJson.Answer(new AgentList([.. (await broker.Cluster.Admin.DescribeAsync(ct)).Agents.Select(AgentDetails.Of)]));
 
     private static async Task<IResult> DescribeAgentAsync(string agent, IBroker broker, CancellationToken ct)
     {
         AgentReport report = (await broker.Cluster.Admin.DescribeAsync(ct)).Require(agent);
-        return Results.Json(AgentDetails.Of(report) with { Led = report.Partitions }, ApiJson.Context.AgentDetails);
+        return ApiJson.Answer(AgentDetails.Of(report) with { Led = report.Partitions });
     }
 
     private static async Task<IResult> DrainAsync(string agent, bool draining, HttpContext context)
@@ -75,12 +75,12 @@ internal static class ClusterEndpoints
         AssignmentQuery query = new(topic is null ? null : broker.RequireTopic(topic).Name, agent, StateOf(state), limit, page);
         AssignmentPage found = await broker.Cluster.Admin.ListAssignmentsAsync(query, ct);
         AssignmentList list = new([.. found.Assignments.Select(AssignmentDetails.Of)], found.NextPageToken);
-        return Results.Json(list, ApiJson.Context.AssignmentList);
+        return ApiJson.Answer(list);
     }
 
     private static async Task<IResult> PinAsync(string topic, int partition, HttpContext context, IBroker broker)
     {
-        MovePartition move = await JsonBody.ReadAsync(context, ApiJson.Context.MovePartition);
+        MovePartition move = await JsonBody.ReadAsync<MovePartition>(context);
         await context.Changes().MoveAsync(broker.RequireTopicWith(topic, partition), partition, move.Agent, context.RequestAborted);
         return Results.NoContent();
     }
@@ -93,10 +93,9 @@ internal static class ClusterEndpoints
 
     private static async Task<IResult> RebalanceAsync(HttpContext context, CancellationToken ct)
     {
-        Rebalance request = await JsonBody.ReadAsync(context, ApiJson.Context.Rebalance);
+        Rebalance request = await JsonBody.ReadAsync<Rebalance>(context);
         IReadOnlyList<PartitionMove> moves = await context.Changes().RebalanceAsync(request.DryRun, ct);
-        RebalancePlan plan = new(!request.DryRun, [.. moves.Select(m => new PlannedMove(m.Partition.Topic, m.Partition.Partition, m.From, m.To))]);
-        return Results.Json(plan, ApiJson.Context.RebalancePlan);
+        return ApiJson.Answer(new RebalancePlan(!request.DryRun, moves));
     }
 
     private static IResult ListSettings(IBroker broker)
@@ -106,12 +105,12 @@ internal static class ClusterEndpoints
         {
             list.Settings[name] = broker.Cluster.Settings.Values.GetValueOrDefault(name);
         }
-        return Results.Json(list, ApiJson.Context.SharedSettings);
+        return ApiJson.Answer(list);
     }
 
     private static async Task<IResult> ChangeSettingsAsync(HttpContext context, CancellationToken ct)
     {
-        SharedSettings changes = await JsonBody.ReadAsync(context, ApiJson.Context.SharedSettings);
+        SharedSettings changes = await JsonBody.ReadAsync<SharedSettings>(context);
         await context.Changes().ChangeSettingsAsync(changes.Settings, ct);
         return Results.NoContent();
     }

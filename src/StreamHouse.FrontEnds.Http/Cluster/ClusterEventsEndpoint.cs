@@ -21,7 +21,7 @@ internal sealed class ClusterEventsEndpoint(
     private static string Format(ClusterEvent change)
     {
         AgentEvent data = new(change.Kind.ToString().ToLowerInvariant(), change.Time.UtcDateTime, AgentDetails.Of(change.Agent));
-        return $"data: {JsonSerializer.Serialize(data, ApiJson.Context.AgentEvent)}\n\n";
+        return $"data: {JsonSerializer.Serialize(data, ApiJson.Options)}\n\n";
     }
 
     private async Task FollowAsync(HttpContext context)

@@ -31,7 +31,7 @@ internal static class NodeEndpoints
     }
 
     private static async Task<IResult> ListAsync(HttpContext context, IBroker broker, CancellationToken ct) =>
-        ApiJson.Answer(NodeConversions.ToNodes(NodeMessages.Of(await RaftNodes.ListAsync(broker, NodesOf(context), ct))));
+        ApiJson.Answer(NodeConversions.ToNodes(AnswerMessages.ToMessage(await RaftNodes.ListAsync(broker, NodesOf(context), ct))));
 
     private static async Task<IResult> CheckAsync(string node, int? waitMs, bool? restart, HttpContext context, IBroker broker, CancellationToken ct)
     {
@@ -43,11 +43,11 @@ internal static class NodeEndpoints
         CancellationToken stopping = context.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
         for (long began = clock.GetTimestamp(); ; await Task.Delay(CheckInterval, clock, ct))
         {
-            NodeVerdict verdict = (await broker.Cluster.CheckNodesAsync(NodesOf(context), node, ct))[0];
+            NodeCheck verdict = (await broker.Cluster.CheckNodesAsync(NodesOf(context), node, ct))[0];
             if ((restart == true ? verdict.MayStop : verdict.MayWipe) || stopping.IsCancellationRequested
                 || clock.GetElapsedTime(began).TotalMilliseconds >= (waitMs ?? 0))
             {
-                return ApiJson.Answer(NodeConversions.ToCheck(NodeMessages.Of(verdict)));
+                return ApiJson.Answer(verdict);
             }
         }
     }

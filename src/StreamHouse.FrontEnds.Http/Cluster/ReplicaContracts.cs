@@ -1,32 +1,4 @@
-using StreamHouse.Contracts.Cluster;
-using StreamHouse.Services.Replicas;
-
 namespace StreamHouse.FrontEnds.Http.Cluster;
-
-/// <summary>Response of <c>GET /v1/cluster/replicas</c>. <c>Agents</c> can take replicas.</summary>
-internal sealed record ReplicaList(IReadOnlyList<ReplicaSet> Partitions, int Total, ReplicaCounts Counts, IReadOnlyList<string> Agents);
-
-/// <summary>A quorum partition. Its state is active, migrating or offline. Its move's step is none, waiting, copying or switching.</summary>
-internal sealed record ReplicaSet(
-    string Topic, int Partition, string State, string Step, bool UnderReplicated, IReadOnlyList<ReplicaDetails> Replicas, string? Leader = null)
-{
-    /// <summary>The agents that a rollback would return to. Missing if there is no move to undo.</summary>
-    public IReadOnlyList<string>? FormerAgents { get; init; }
-
-    public static ReplicaSet Of(ReplicatedPartition p) => new(
-        p.Topic.Name, p.Partition, p.State.ToString().ToLowerInvariant(), p.Replicas.Step.ToString().ToLowerInvariant(), p.Replicas.IsUnderReplicated,
-        [.. p.Replicas.Replicas.Select(ReplicaDetails.Of)], p.Leader)
-    {
-        FormerAgents = p.Replicas.FormerAgents is [] ? null : p.Replicas.FormerAgents,
-    };
-}
-
-/// <summary>A replica. Its role is leader, follower, learner or offline. Its lag in records is missing if no leader has reported it.</summary>
-internal sealed record ReplicaDetails(string Agent, int NodeId, string Zone, string Role, bool InSync, bool Adding, bool Removing, long? Lag = null)
-{
-    public static ReplicaDetails Of(ReplicaInfo r) => new(
-        r.Holder.AgentId, r.Holder.NodeId, r.Holder.Zone, r.Role.ToString().ToLowerInvariant(), r.IsInSync, r.IsAdding, r.IsRemoving, r.LagRecords);
-}
 
 /// <summary>Body of a request that moves replicas.</summary>
 internal sealed record ReplicaTarget

@@ -1,3 +1,4 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
@@ -18,7 +19,7 @@ internal static class ReplicaEndpoints
     public static void Map(RouteGroupBuilder api)
     {
         api.MapGet("/cluster/replicas", ListAsync).Needs(RightTo.DescribeReplicas)
-            .WithSummary("Lists quorum partitions with their replicas. 'filter' is under-replicated, migrating or offline.").Produces<ReplicaList>();
+            .WithSummary("Lists quorum partitions with their replicas. 'filter' is under-replicated, migrating or offline.").Produces<ReplicaPage>();
         api.MapPut("/cluster/replicas/{topic}", SetFactorAsync).Needs(RightTo.ChangeReplicas)
             .WithSummary("Changes a topic's replication factor. Does not wait for the moves.").Accepts<TopicFactor>(Json).Produces<TopicFactor>();
         api.MapPut($"{OfPartition}/move", MoveAsync).Needs(RightTo.ChangeReplicas)
@@ -46,24 +47,22 @@ internal static class ReplicaEndpoints
             "offline" => ReplicaFilter.Offline,
             _ => throw Arguments.Invalid($"'filter' is '{filter}'. It must be under-replicated, migrating or offline."),
         };
-        ReplicaPage page = await ReplicaBrowser.ListAsync(broker, ScopeOf(broker, topic, partition), only, Page.Of(skip, limit), ct);
-        ReplicaList list = new([.. page.Partitions.Select(ReplicaSet.Of)], page.Total, page.Counts, page.Agents);
-        return Results.Json(list, ApiJson.Context.ReplicaList);
+        return ApiJson.Answer(await ReplicaBrowser.ListAsync(broker, ScopeOf(broker, topic, partition), only, Page.Of(skip, limit), ct));
     }
 
     private static async Task<IResult> SetFactorAsync(string topic, HttpContext context, IBroker broker, CancellationToken ct)
     {
-        TopicFactor asked = await JsonBody.ReadAsync(context, ApiJson.Context.TopicFactor);
+        TopicFactor asked = await JsonBody.ReadAsync<TopicFactor>(context);
         int factor = 0;
         await ChangeAsync(
             context, broker, topic, partition: null,
             async found => factor = await context.Changes().Replicas.SetFactorAsync(found, asked.ReplicationFactor, ct));
-        return Results.Json(new TopicFactor { ReplicationFactor = factor }, ApiJson.Context.TopicFactor);
+        return ApiJson.Answer(new TopicFactor { ReplicationFactor = factor });
     }
 
     private static async Task<IResult> MoveAsync(string topic, int partition, HttpContext context, IBroker broker, CancellationToken ct)
     {
-        ReplicaTarget target = await JsonBody.ReadAsync(context, ApiJson.Context.ReplicaTarget);
+        ReplicaTarget target = await JsonBody.ReadAsync<ReplicaTarget>(context);
         if (target.Agents.Any(agent => agent is null))
         {
             throw Arguments.Invalid("'agents' must contain names, not null.");
@@ -86,20 +85,20 @@ internal static class ReplicaEndpoints
 
     private static async Task<IResult> RecoverAsync(string topic, int partition, HttpContext context, IBroker broker, CancellationToken ct)
     {
-        bool dryRun = (await JsonBody.ReadAsync(context, ApiJson.Context.RecoverPartition)).DryRun;
+        bool dryRun = (await JsonBody.ReadAsync<RecoverPartition>(context)).DryRun;
         PartitionRecovery kept = await context.Changes().Replicas.RecoverAsync(broker.RequireTopic(topic), partition, dryRun, ct);
         RecoveryPlan plan = new(!dryRun, kept.TieredEndOffset, kept.EndOffset, kept.Missing, kept.Survivor);
-        return Results.Json(plan, ApiJson.Context.RecoveryPlan);
+        return ApiJson.Answer(plan);
     }
 
     private static async Task<IResult> ElectAsync(HttpContext context, IBroker broker, CancellationToken ct)
     {
-        ElectLeaders asked = await JsonBody.ReadAsync(context, ApiJson.Context.ElectLeaders);
+        ElectLeaders asked = await JsonBody.ReadAsync<ElectLeaders>(context);
         await broker.ReadTopicsAsync();
         IEnumerable<Election> elections = await context.Changes().Replicas.ElectPreferredAsync(ScopeOf(broker, asked.Topic, asked.Partition), ct);
         ElectionList list = new([.. elections.Select(
             e => new ElectionOutcome(e.Partition.Topic, e.Partition.Partition, e.Refusal?.Code.ToString(), e.Refusal?.Message))]);
-        return Results.Json(list, ApiJson.Context.ElectionList);
+        return ApiJson.Answer(list);
     }
 
     // Most of these responses have no body, so the warning is a header.

@@ -1,6 +1,7 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.FrontEnds.Http.Requests;
+using StreamHouse.Services.Insight;
 using StreamHouse.Services.Security.Rights;
 
 namespace StreamHouse.FrontEnds.Http.Cost;
@@ -9,8 +10,8 @@ namespace StreamHouse.FrontEnds.Http.Cost;
 internal static class CostEndpoint
 {
     public static void MapCost(this RouteGroupBuilder api) => api.MapGet("/cost", MeasureAsync).Needs(RightTo.DescribeCosts)
-        .WithSummary("Requests, storage and traffic of each topic in the last 'hours', and what 30 days of them cost.").Produces<CostReport>();
+        .WithSummary("Requests, storage and traffic of each topic in the last 'hours', and what 30 days of them cost.").Produces<CostInfo>();
 
     private static async Task<IResult> MeasureAsync(int? hours, string? topic, IBroker broker, CancellationToken ct) =>
-        Results.Json((await broker.Server.MeasureCostAsync(hours ?? CostReport.HoursDefault, ct)).Only(topic), ApiJson.Context.CostReport);
+        ApiJson.Answer(await broker.MeasureCostAsync(hours, topic, ct));
 }

@@ -1,7 +1,5 @@
 using StreamHouse.Client;
-using StreamHouse.Client.Administration;
 using StreamHouse.FrontEnds.Http.Requests;
-using StreamHouse.Services.Messages;
 using StreamHouse.Services.Security.Rights;
 
 namespace StreamHouse.FrontEnds.Http.Elasticity;
@@ -18,8 +16,8 @@ internal static class LoadEndpoints
     }
 
     private static async Task<IResult> ListAsync(string? topic, bool? hot, HttpContext context, CancellationToken ct) =>
-        ApiJson.Answer(LoadConversions.ToInfo(ElasticityMessages.Of(await context.Changes().Loads.DescribeAsync(topic, hot ?? false, ct))));
+        ApiJson.Answer(await context.Changes().Loads.DescribeAsync(topic, hot ?? false, ct));
 
     private static async Task<IResult> PlanAsync(HttpContext context, CancellationToken ct) =>
-        ApiJson.Answer(LoadConversions.ToInfo(ElasticityMessages.Of(await context.Changes().Loads.PlanAsync(ct))));
+        ApiJson.Answer(await context.Changes().Loads.PlanAsync(ct));
 }

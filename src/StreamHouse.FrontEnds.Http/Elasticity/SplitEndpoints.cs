@@ -29,13 +29,13 @@ internal static class SplitEndpoints
     {
         await broker.Cluster.ReadAsync(isFresh: true);
         bool isAllowed = broker.Cluster.Settings.Groups.Of(group).GetValueOrDefault(GroupSettings.UnorderedSplitsName) == "true";
-        return Results.Json(new UnorderedPermission { Allowed = isAllowed }, ApiJson.Context.UnorderedPermission);
+        return ApiJson.Answer(new UnorderedPermission { Allowed = isAllowed });
     }
 
     private static async Task<IResult> ChangePermissionAsync(string group, HttpContext context, CancellationToken ct)
     {
         GroupName.ThrowIfInvalid(group);
-        UnorderedPermission body = await JsonBody.ReadAsync(context, ApiJson.Context.UnorderedPermission);
+        UnorderedPermission body = await JsonBody.ReadAsync<UnorderedPermission>(context);
         await context.Changes().ChangeGroupSettingsAsync(
             group, new Dictionary<string, string?> { [GroupSettings.UnorderedSplitsName] = body.Allowed ? "true" : null }, ct);
         return Results.NoContent();
@@ -45,15 +45,15 @@ internal static class SplitEndpoints
     {
         // Another server may just have begun the split. A client that polls must not take the old state for its end.
         await broker.ReadTopicsAsync();
-        return Results.Json(SplitList.Of(broker.RequireTopic(topic)), ApiJson.Context.SplitList);
+        return ApiJson.Answer(SplitList.Of(broker.RequireTopic(topic)));
     }
 
     private static async Task<IResult> SplitAsync(string topic, HttpContext context, IBroker broker, CancellationToken ct)
     {
-        NewSplit body = await JsonBody.ReadAsync(context, ApiJson.Context.NewSplit);
+        NewSplit body = await JsonBody.ReadAsync<NewSplit>(context);
         SplitPlan plan = await context.Changes().Splits.SplitAsync(broker.RequireTopic(topic), body.Partitioner, body.DryRun, ct);
         AcceptedSplit split = new(
             plan.Topic, !body.DryRun, plan.PartitionsBefore, 2 * plan.PartitionsBefore, plan.Partitioner.Name(), plan.SampledKeys, plan.MovedKeys);
-        return Results.Json(split, ApiJson.Context.AcceptedSplit, statusCode: body.DryRun ? StatusCodes.Status200OK : StatusCodes.Status202Accepted);
+        return ApiJson.Answer(split, body.DryRun ? StatusCodes.Status200OK : StatusCodes.Status202Accepted);
     }
 }

@@ -240,17 +240,17 @@ internal sealed class EventsEndpoint(
         if (elsewhere.Count > 0)
         {
             positions.Leave(elsewhere);
-            events.WriteEvent("elsewhere", JsonSerializer.SerializeToUtf8Bytes(new EventElsewhere(elsewhere), ApiJson.Context.EventElsewhere));
+            events.WriteEvent("elsewhere", JsonSerializer.SerializeToUtf8Bytes(new EventElsewhere(elsewhere), ApiJson.Options));
         }
     }
 
     private static void WriteGap(EventGap gap, EventWriter events) =>
-        events.WriteEvent("gap", JsonSerializer.SerializeToUtf8Bytes(gap, ApiJson.Context.EventGap));
+        events.WriteEvent("gap", JsonSerializer.SerializeToUtf8Bytes(gap, ApiJson.Options));
 
     private void WriteError(HttpContext context, BrokerErrorCode code, string message, TopicPartition? partition, EventWriter events)
     {
         Problem problem = Problem.Of(context, code, message) with { Leader = partition is { } known ? broker.FindLeader(known, BoundListener.Http) : null };
-        events.WriteEvent("problem", JsonSerializer.SerializeToUtf8Bytes(problem, ApiJson.Context.Problem));
+        events.WriteEvent("problem", JsonSerializer.SerializeToUtf8Bytes(problem, ApiJson.Options));
     }
 
     private static async Task SendAsync(HttpContext context, EventWriter events, CancellationToken ct)

@@ -1,3 +1,5 @@
+using StreamHouse.Client;
+
 namespace StreamHouse.FrontEnds.Http.Groups;
 
 /// <summary>Groups that have members or committed offsets.</summary>
@@ -23,15 +25,8 @@ internal sealed record GroupDetails(
     IReadOnlyList<MemberDetails> Members)
 {
     /// <summary>The children of splits that the group may not read yet.</summary>
-    public IReadOnlyList<WaitingPartition> Waiting { get; init; } = [];
+    public IReadOnlyList<WaitingPartitionInfo> Waiting { get; init; } = [];
 }
-
-/// <summary>A partition that a split has added. A group gets it after it has read the older records of its keys.</summary>
-/// <param name="Topic">The topic.</param>
-/// <param name="Partition">The child.</param>
-/// <param name="Parent">The partition that holds those records.</param>
-/// <param name="SplitOffset">The offset that the group must commit in the parent. Missing while the split is running.</param>
-internal sealed record WaitingPartition(string Topic, int Partition, int Parent, long? SplitOffset = null);
 
 /// <summary>A member of a group.</summary>
 /// <param name="MemberId">The member id.</param>

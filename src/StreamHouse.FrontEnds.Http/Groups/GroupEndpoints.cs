@@ -1,7 +1,7 @@
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.FrontEnds.Http.Requests;
+using StreamHouse.Records;
 using StreamHouse.Services.Inspection;
 using StreamHouse.Services.Security.Rights;
 using StreamHouse.Services.Security.Web;
@@ -33,24 +33,22 @@ internal static class GroupEndpoints
             ProtocolTypes = protocolType is null ? null : new HashSet<string>(StringComparer.Ordinal) { protocolType },
         };
         IEnumerable<GroupListing> groups = (await broker.Groups.ListAsync(filter, ct)).Where(g => context.Caller().May(Right.ListGroup, g.Group));
-        return Results.Json(
-            new GroupList([.. groups.Select(g => new GroupSummary(g.Group, g.State.ToString(), g.ProtocolType))]), ApiJson.Context.GroupList);
+        return ApiJson.Answer(new GroupList([.. groups.Select(g => new GroupSummary(g.Group, g.State.ToString(), g.ProtocolType))]));
     }
 
     private static async Task<IResult> DescribeAsync(string group, HttpContext context, IBroker broker, CancellationToken ct)
     {
         GroupDescription found = await new GroupBrowser(broker, context.Caller()).RequireAsync(group, ct);
-        IReadOnlyList<WaitingChild> waiting = await context.Changes().Splits.ListWaitingAsync(group, ct);
-        return Results.Json(
+        IReadOnlyList<Client.WaitingPartitionInfo> waiting = await context.Changes().Splits.ListWaitingAsync(group, ct);
+        return ApiJson.Answer(
             new GroupDetails(
                 found.Group, found.State.ToString(), found.ProtocolType, found.Protocol, found.Generation, found.LeaderId,
                 found.Type == GroupType.Consumer,
                 [.. found.Members.Select(m => new MemberDetails(
                     m.MemberId, m.InstanceId, m.ClientId, m.ClientHost, AssignmentOf(m, found.ProtocolType)))])
             {
-                Waiting = [.. waiting.Select(child => new WaitingPartition(child.Topic, child.Partition, child.Parent, child.SplitOffset))],
-            },
-            ApiJson.Context.GroupDetails);
+                Waiting = waiting,
+            });
     }
 
     private static async Task<IResult> DeleteAsync(string group, HttpContext context, IBroker broker, CancellationToken ct)

@@ -26,12 +26,12 @@ internal static class GroupOffsetEndpoints
     private static async Task<IResult> FetchAsync(string group, string? topic, HttpContext context, IBroker broker)
     {
         TopicId? only = topic is null ? null : broker.RequireTopic(topic).Id;
-        return Results.Json(await DescribeAsync(group, only, broker, context), ApiJson.Context.GroupOffsets);
+        return ApiJson.Answer(await DescribeAsync(group, only, broker, context));
     }
 
     private static async Task<IResult> CommitAsync(string group, HttpContext context, IBroker broker)
     {
-        CommitOffsets body = await JsonBody.ReadAsync(context, ApiJson.Context.CommitOffsets);
+        CommitOffsets body = await JsonBody.ReadAsync<CommitOffsets>(context);
         await broker.LearnAsync(body.Offsets.Select(o => o.Topic));
         var offsets = new List<OffsetCommit>(body.Offsets.Count);
         foreach (OffsetToCommit offset in body.Offsets)
@@ -60,7 +60,7 @@ internal static class GroupOffsetEndpoints
                         group, codes[i], $"'offsets[{i}]' was not stored. Other offsets may have been. {broker.Groups.Explain(group, codes[i])}");
             }
         }
-        return Results.Json(await DescribeAsync(group, null, broker, context), ApiJson.Context.GroupOffsets);
+        return ApiJson.Answer(await DescribeAsync(group, null, broker, context));
     }
 
     private static async Task<IResult> DeleteAsync(string group, string? topic, int? partition, HttpContext context, IBroker broker)

@@ -14,7 +14,7 @@ internal sealed record LaggingGroups(IReadOnlyList<GroupWithLag> Groups);
 internal sealed record GroupWithLag(string Group, string State, int Members, long Lag, LagSeries History);
 
 /// <summary>A group, the number of its members, and a page of them.</summary>
-internal sealed record MemberList(string Group, string State, string Protocol, int Generation, int Total, IReadOnlyList<MemberRow> Members);
+internal sealed record MemberList(string Group, string State, string Protocol, int Generation, int Total, IReadOnlyList<Client.MemberSummary> Members);
 
 /// <summary>The lag and the members of consumer groups, a page at a time.</summary>
 internal static class LagEndpoints
@@ -35,7 +35,7 @@ internal static class LagEndpoints
         bool isByLag = order is null or "name" or "lag" ? order == "lag" : throw Arguments.Invalid($"'order' is '{order}'. It must be name or lag.");
         IReadOnlyList<FoundGroup> found =
             await new GroupBrowser(broker, context.Caller()).SearchAsync(new(search ?? "", after, topic, isByLag), limit, context.RequestAborted);
-        return Results.Json(new LaggingGroups([.. found.Select(Summarize)]), ApiJson.Context.LaggingGroups);
+        return ApiJson.Answer(new LaggingGroups([.. found.Select(Summarize)]));
     }
 
     private static GroupWithLag Summarize(FoundGroup found) =>
@@ -51,16 +51,14 @@ internal static class LagEndpoints
         LagQuery query = new(
             topic is null ? null : broker.RequireTopic(topic).Name, order == "lag", history == true,
             history == true ? Page.Of(skip, limit, GroupBrowser.RowsMax) : Page.OrAll(skip, limit));
-        return Results.Json(
-            await new GroupBrowser(broker, context.Caller()).MeasureLagAsync(group, query, context.RequestAborted), ApiJson.Context.LagReport);
+        return ApiJson.Answer(await new GroupBrowser(broker, context.Caller()).MeasureLagAsync(group, query, context.RequestAborted));
     }
 
     private static async Task<IResult> ListMembersAsync(string group, int? skip, int? limit, HttpContext context, IBroker broker)
     {
         GroupBrowser browser = new(broker, context.Caller());
         GroupDescription found = await browser.RequireAsync(group, context.RequestAborted);
-        IReadOnlyList<MemberRow> members = browser.ListMembers(found, Page.Of(skip, limit, GroupBrowser.RowsMax));
-        return Results.Json(
-            new MemberList(group, $"{found.State}", found.Protocol, found.Generation, found.Members.Count, members), ApiJson.Context.MemberList);
+        IReadOnlyList<Client.MemberSummary> members = browser.ListMembers(found, Page.Of(skip, limit, GroupBrowser.RowsMax));
+        return ApiJson.Answer(new MemberList(group, $"{found.State}", found.Protocol, found.Generation, found.Members.Count, members));
     }
 }

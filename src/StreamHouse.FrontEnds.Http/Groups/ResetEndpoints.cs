@@ -50,7 +50,7 @@ internal static class ResetEndpoints
 
     private static async Task<IResult> PreviewAsync(string group, HttpContext context, IBroker broker)
     {
-        PreviewReset body = await JsonBody.ReadAsync(context, ApiJson.Context.PreviewReset);
+        PreviewReset body = await JsonBody.ReadAsync<PreviewReset>(context);
         (ResetTarget target, long value) = (body.To, body.Time, body.Offset, body.Shift) switch
         {
             ("earliest", null, null, null) => (ResetTarget.Earliest, 0),
@@ -62,7 +62,7 @@ internal static class ResetEndpoints
         };
         ResetPlan plan = await new OffsetResets(broker, context.Caller())
             .PreviewAsync(group, WithoutNull("topics", body.Topics ?? []), target, value, context.RequestAborted);
-        return Results.Json(plan, ApiJson.Context.ResetPlan);
+        return ApiJson.Answer(plan);
     }
 
     private static async Task<IResult> ApplyAsync(string group, HttpContext context, IBroker broker)
@@ -78,7 +78,7 @@ internal static class ResetEndpoints
     }
 
     private static async Task<IReadOnlyList<OffsetMove>> ReadMovesAsync(HttpContext context) =>
-        WithoutNull("moves", (await JsonBody.ReadAsync(context, ApiJson.Context.ApplyReset)).Moves);
+        WithoutNull("moves", (await JsonBody.ReadAsync<ApplyReset>(context)).Moves);
 
     // The serializer does not check the items of a list for null.
     private static IReadOnlyList<T> WithoutNull<T>(string name, IReadOnlyList<T> items) =>

@@ -43,7 +43,7 @@ internal static class HomeEndpoints
         return PreferredType(context.Request.GetTypedHeaders()) switch
         {
             MediaTypeNames.Text.Html => HtmlResult(context, page.ToHtml()),
-            MediaTypeNames.Application.Json => Results.Json(page, ApiJson.Context.HomePage),
+            MediaTypeNames.Application.Json => ApiJson.Answer(page),
             _ => Results.Text(page.ToText()),
         };
     }

@@ -1,6 +1,7 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Partitions;
@@ -13,7 +14,7 @@ internal sealed record ClusterTimeline(DateTime Since, IReadOnlyList<ClusterChan
 
 /// <summary>A change of a server, or partitions that have changed their leader together.</summary>
 internal sealed record ClusterChange(
-    DateTime Time, TimelineKind Kind, string Agent, string? From, int Partitions, IReadOnlyList<NamedPartition> Examples);
+    DateTime Time, TimelineKind Kind, string Agent, string? From, int Partitions, IReadOnlyList<Client.TopicPartition> Examples);
 
 /// <summary>JSON serialization of the reports of <see cref="FleetInsight"/>.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]

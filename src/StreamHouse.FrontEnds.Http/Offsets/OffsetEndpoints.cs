@@ -63,7 +63,7 @@ internal static class OffsetEndpoints
                 offsets.Add(new PartitionOffset(number, null, null, e.Code.ToString(), leader));
             }
         }
-        return Results.Json(new TopicOffsets(found.Name, offsets, Arguments.NameOf(level)), ApiJson.Context.TopicOffsets);
+        return ApiJson.Answer(new TopicOffsets(found.Name, offsets, Arguments.NameOf(level)));
     }
 
     private static async Task<IResult> DeleteAsync(string topic, int partition, long before, HttpContext context, IBroker broker)
@@ -71,7 +71,7 @@ internal static class OffsetEndpoints
         long logStart = await context.Changes().DeleteRecordsAsync(
             broker.RequireTopicWith(topic, partition), partition, Arguments.InRange(nameof(before), before, -1, -1, long.MaxValue),
             context.RequestAborted);
-        return Results.Json(new DeletedRecords(topic, partition, logStart), ApiJson.Context.DeletedRecords);
+        return ApiJson.Answer(new DeletedRecords(topic, partition, logStart));
     }
 
     private static OffsetQuery ParseQuery(string? at) => at switch

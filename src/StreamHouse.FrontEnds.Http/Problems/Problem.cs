@@ -51,7 +51,7 @@ internal sealed record Problem(
     {
         context.Response.StatusCode = Status;
         AddHeaders(context.Response);
-        return context.Response.WriteAsJsonAsync(this, ApiJson.Context.Problem, ContentType, context.RequestAborted);
+        return context.Response.WriteAsJsonAsync(this, ApiJson.Options, ContentType, context.RequestAborted);
     }
 
     // "UnknownTopic" becomes "Unknown topic".

@@ -58,8 +58,7 @@ internal sealed class ProduceEndpoint(
                 && !Array.Exists(answers, static a => a is { IsCompletedSuccessfully: true, Result.Error: not BrokerErrorCode.None }))
             {
                 code = BrokerErrorCode.None;
-                return Results.Json(
-                    new ProduceAccepted(topic.Name, batches.Count), ApiJson.Context.ProduceAccepted, statusCode: StatusCodes.Status202Accepted);
+                return ApiJson.Answer(new ProduceAccepted(topic.Name, batches.Count), StatusCodes.Status202Accepted);
             }
             var results = new AppendResult[answers.Length];
             for (int i = 0; i < answers.Length; i++)
@@ -145,7 +144,7 @@ internal sealed class ProduceEndpoint(
         AppendResult refused = Array.Find(results, static r => r.Error != BrokerErrorCode.None);
         if (refused.Error == BrokerErrorCode.None)
         {
-            return Results.Json(new ProduceAnswer(topic.Name, outcomes), ApiJson.Context.ProduceAnswer);
+            return ApiJson.Answer(new ProduceAnswer(topic.Name, outcomes));
         }
         int failed = outcomes.Count(o => o.Code is not null);
         string line = batches.FindRefusedLine(results) is > 0 and var first

@@ -55,7 +55,7 @@ internal static class QueueEndpoints
 
     private static async Task<IResult> CreateAsync(string topic, string group, HttpContext context, IBroker broker)
     {
-        NewQueue body = await JsonBody.ReadOptionalAsync(context, ApiJson.Context.NewQueue);
+        NewQueue body = await JsonBody.ReadOptionalAsync<NewQueue>(context);
         KeyValuePair<string, JsonElement>[] given = body.Settings?.ToArray() ?? [];
         QueueCreation creation = new(broker, context.Caller(), group, broker.RequireTopic(topic))
         {
@@ -83,23 +83,23 @@ internal static class QueueEndpoints
 
     private static async Task<IResult> RedriveAsync(string topic, string group, HttpContext context, IBroker broker)
     {
-        QueueRedrive body = await JsonBody.ReadOptionalAsync(context, ApiJson.Context.QueueRedrive);
+        QueueRedrive body = await JsonBody.ReadOptionalAsync<QueueRedrive>(context);
         RedriveOutcome outcome = await new CheckedQueues(broker, context.Caller())
             .RedriveAsync(group, broker.RequireTopic(topic), body.Partition, body.FirstOffset, body.LastOffset, context.RequestAborted);
-        return Results.Json(new RedrivenRecords(outcome.Redriven, outcome.StillDead, outcome.Warning), ApiJson.Context.RedrivenRecords);
+        return ApiJson.Answer(new RedrivenRecords(outcome.Redriven, outcome.StillDead, outcome.Warning));
     }
 
     private static async Task<IResult> DiscardAsync(string topic, string group, HttpContext context, IBroker broker)
     {
-        QueueRedrive body = await JsonBody.ReadOptionalAsync(context, ApiJson.Context.QueueRedrive);
+        QueueRedrive body = await JsonBody.ReadOptionalAsync<QueueRedrive>(context);
         long records = await new CheckedQueues(broker, context.Caller())
             .DiscardAsync(group, broker.RequireTopic(topic), body.Partition, body.FirstOffset, body.LastOffset, context.RequestAborted);
-        return Results.Json(new DiscardedRecords(records), ApiJson.Context.DiscardedRecords);
+        return ApiJson.Answer(new DiscardedRecords(records));
     }
 
     private static async Task<IResult> ResetAsync(string topic, string group, HttpContext context, IBroker broker)
     {
-        QueueReset body = await JsonBody.ReadAsync(context, ApiJson.Context.QueueReset);
+        QueueReset body = await JsonBody.ReadAsync<QueueReset>(context);
         CheckedQueues queues = new(broker, context.Caller());
         await ((body.To, body.Time, body.Offset) switch
         {

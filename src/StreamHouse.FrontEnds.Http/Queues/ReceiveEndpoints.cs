@@ -38,7 +38,7 @@ internal static class ReceiveEndpoints
         string topic, string group, int? max, string? wait, string? @lock, string? encoding, string? keyEncoding, HttpContext context,
         IBroker broker, HttpApiOptions options, ResponseMemory memory, IHostApplicationLifetime lifetime)
     {
-        QueueReceive body = await JsonBody.ReadOptionalAsync(context, ApiJson.Context.QueueReceive);
+        QueueReceive body = await JsonBody.ReadOptionalAsync<QueueReceive>(context);
         FieldEncodings encodings = Arguments.Encodings(encoding, keyEncoding);
         ReceiveTerms terms = new(
             Arguments.InRange(nameof(max), max ?? body.Max, 1, 1, Math.Min(options.FetchRecordsMax, ReceiptBatch.CountMax)),
@@ -73,7 +73,7 @@ internal static class ReceiveEndpoints
 
     private static async Task<IResult> SettleAsync(string topic, string group, AcknowledgeType type, HttpContext context, IBroker broker)
     {
-        QueueReceipts body = await JsonBody.ReadAsync(context, ApiJson.Context.QueueReceipts);
+        QueueReceipts body = await JsonBody.ReadAsync<QueueReceipts>(context);
         TimeSpan? time = (type, body.Delay, body.Lock) switch
         {
             (_, null, null) => null,
@@ -88,7 +88,7 @@ internal static class ReceiveEndpoints
         }
         ReceiptFailure?[] results =
             await new QueueReceiver(broker, context.Caller(), group, broker.RequireTopic(topic)).SettleAsync(requests, context.RequestAborted);
-        return Results.Json(new ReceiptOutcomes([.. body.Receipts.Zip(results, OutcomeOf)]), ApiJson.Context.ReceiptOutcomes);
+        return ApiJson.Answer(new ReceiptOutcomes([.. body.Receipts.Zip(results, OutcomeOf)]));
     }
 
     private static ReceiptOutcome OutcomeOf(string receipt, ReceiptFailure? failure) => failure is null ? new(receipt, Ok: true)

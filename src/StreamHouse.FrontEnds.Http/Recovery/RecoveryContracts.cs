@@ -1,3 +1,4 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts.Recovery;
 
 namespace StreamHouse.FrontEnds.Http.Recovery;
@@ -6,7 +7,7 @@ namespace StreamHouse.FrontEnds.Http.Recovery;
 /// <param name="WindowMs">How long a checkpoint stays after the next one.</param>
 /// <param name="BackupAt">The time of the newest backup's checkpoint.</param>
 /// <param name="Problem">Why no checkpoints are written.</param>
-internal sealed record CheckpointList(IReadOnlyList<CheckpointEntry> Checkpoints, long WindowMs, DateTimeOffset? BackupAt = null, string? Problem = null);
+internal sealed record CheckpointList(IReadOnlyList<CheckpointInfo> Checkpoints, long WindowMs, DateTimeOffset? BackupAt = null, string? Problem = null);
 
 /// <summary>The topics that can be undeleted, newest first.</summary>
 internal sealed record DeletedTopicList(IReadOnlyList<DeletedTopicEntry> Topics, long WindowMs);
@@ -26,5 +27,5 @@ internal sealed record NewBranch(
 
 /// <summary>A topic that was made from a checkpoint, or the plan of one.</summary>
 internal sealed record BranchDetails(
-    bool Executed, string Topic, int Partitions, CheckpointEntry Checkpoint, long Records, long LaterRecords, IReadOnlyList<string> Groups,
+    bool Executed, string Topic, int Partitions, CheckpointInfo Checkpoint, long Records, long LaterRecords, IReadOnlyList<string> Groups,
     IReadOnlyList<int> IncompletePartitions);

@@ -1,3 +1,4 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Recovery;
 using StreamHouse.FrontEnds.Http.Requests;
@@ -15,7 +16,7 @@ internal static class RecoveryEndpoints
         api.MapGet("/checkpoints", ListAsync).Needs(RightTo.ListCheckpoints)
             .WithSummary("Lists the checkpoints of the metadata.").Produces<CheckpointList>();
         api.MapPost("/checkpoints", CreateAsync).Needs(RightTo.CreateCheckpoint).WithSummary("Waits for a new checkpoint.")
-            .Produces<CheckpointEntry>(StatusCodes.Status201Created).Produces(StatusCodes.Status204NoContent);
+            .Produces<CheckpointInfo>(StatusCodes.Status201Created).Produces(StatusCodes.Status204NoContent);
         api.MapGet("/deleted-topics", ListDeletedAsync).NeedsLogin().WithSummary("Lists the topics that can be undeleted.").Produces<DeletedTopicList>();
         api.MapGet("/topics/{topic}/branches", ListBranchesAsync).Needs(RightTo.ListBranches)
             .WithSummary("Names the other topics that descend from the same original.").Produces<BranchList>();
@@ -30,24 +31,22 @@ internal static class RecoveryEndpoints
     private static async Task<IResult> ListAsync(HttpContext context, CancellationToken ct)
     {
         RecoveryStatus status = await context.Changes().Recovery.DescribeAsync(ct);
-        return Results.Json(
-            new CheckpointList(status.Checkpoints, (long)status.Window.TotalMilliseconds, status.BackupAt, status.Problem), ApiJson.Context.CheckpointList);
+        return ApiJson.Answer(new CheckpointList(status.Checkpoints, (long)status.Window.TotalMilliseconds, status.BackupAt, status.Problem));
     }
 
     private static async Task<IResult> CreateAsync(bool? dryRun, HttpContext context) =>
         await context.Changes().Recovery.CreateCheckpointAsync(dryRun ?? false, context.RequestAborted) is { } created
-            ? Results.Json(created, ApiJson.Context.CheckpointEntry, statusCode: StatusCodes.Status201Created)
+            ? ApiJson.Answer(created, StatusCodes.Status201Created)
             : Results.NoContent();
 
     private static async Task<IResult> ListDeletedAsync(HttpContext context, CancellationToken ct)
     {
         (List<DeletedTopicEntry> topics, TimeSpan window) = await context.Changes().Recovery.ListDeletedAsync(ct);
-        return Results.Json(new DeletedTopicList(topics, (long)window.TotalMilliseconds), ApiJson.Context.DeletedTopicList);
+        return ApiJson.Answer(new DeletedTopicList(topics, (long)window.TotalMilliseconds));
     }
 
-    private static async Task<IResult> ListBranchesAsync(string topic, IBroker broker, HttpContext context) => Results.Json(
-        new BranchList(await context.Changes().Recovery.ListBranchesAsync(broker.RequireTopic(topic), context.RequestAborted)),
-        ApiJson.Context.BranchList);
+    private static async Task<IResult> ListBranchesAsync(string topic, IBroker broker, HttpContext context) => ApiJson.Answer(
+        new BranchList(await context.Changes().Recovery.ListBranchesAsync(broker.RequireTopic(topic), context.RequestAborted)));
 
     private static Task<IResult> BranchAsync(string topic, HttpContext context) => MakeAsync(BranchKind.Branch, topic, context);
 
@@ -57,7 +56,7 @@ internal static class RecoveryEndpoints
 
     private static async Task<IResult> MakeAsync(BranchKind kind, string topic, HttpContext context)
     {
-        NewBranch body = await JsonBody.ReadAsync(context, ApiJson.Context.NewBranch);
+        NewBranch body = await JsonBody.ReadAsync<NewBranch>(context);
         BranchRequest request = new(kind, topic, body.Name ?? topic)
         {
             At = body.At is { } at ? Arguments.Parsed("'at' is invalid: ", () => Times.Parse(at, context.Caller().Access.Clock.GetUtcNow())) : null,
@@ -66,9 +65,8 @@ internal static class RecoveryEndpoints
             Replaces = body.Replace,
         };
         BranchResult made = await context.Changes().Recovery.BranchAsync(request, body.Groups, context.RequestAborted);
-        return Results.Json(
+        return ApiJson.Answer(
             new BranchDetails(
-                !body.DryRun, made.Topic.Name, made.Topic.Partitions, made.Checkpoint, made.Records, made.LaterRecords, made.Groups, made.Incomplete),
-            ApiJson.Context.BranchDetails, statusCode: body.DryRun ? StatusCodes.Status200OK : StatusCodes.Status201Created);
+                !body.DryRun, made.Topic.Name, made.Topic.Partitions, made.Checkpoint, made.Records, made.LaterRecords, made.Groups, made.Incomplete), body.DryRun ? StatusCodes.Status200OK : StatusCodes.Status201Created);
     }
 }

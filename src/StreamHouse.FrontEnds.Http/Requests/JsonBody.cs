@@ -12,14 +12,14 @@ namespace StreamHouse.FrontEnds.Http.Requests;
 internal static partial class JsonBody
 {
     /// <summary>Reads a body that may be missing.</summary>
-    public static Task<T> ReadOptionalAsync<T>(HttpContext context, JsonTypeInfo<T> type)
+    public static Task<T> ReadOptionalAsync<T>(HttpContext context)
         where T : class, new() =>
         context.Request.ContentLength == 0 || context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false }
-            ? Task.FromResult(new T()) : ReadAsync(context, type);
+            ? Task.FromResult(new T()) : ReadAsync<T>(context);
 
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.InvalidRequest"/>: a field is invalid, unknown or missing.</exception>
     /// <exception cref="BadHttpRequestException">The body is not JSON (415) or too large (413).</exception>
-    public static async Task<T> ReadAsync<T>(HttpContext context, JsonTypeInfo<T> type)
+    public static async Task<T> ReadAsync<T>(HttpContext context)
         where T : class
     {
         if (!context.Request.HasJsonContentType())
@@ -35,6 +35,7 @@ internal static partial class JsonBody
         {
             throw new BrokerException(BrokerErrorCode.InvalidRequest, "The body is empty. It must be a JSON object.");
         }
+        var type = (JsonTypeInfo<T>)ApiJson.Options.GetTypeInfo(typeof(T));
         try
         {
             return JsonSerializer.Deserialize(json.Span, type)
@@ -42,16 +43,16 @@ internal static partial class JsonBody
         }
         catch (JsonException e)
         {
-            throw new BrokerException(BrokerErrorCode.InvalidRequest, UnknownField(e, type) ?? $"The body is invalid: {Explain(e, json.Span)}", e);
+            throw new BrokerException(BrokerErrorCode.InvalidRequest, UnknownField(e, type) ?? $"The body is invalid: {Explain(e)}", e);
         }
     }
 
     // For these errors, the serializer's message names .NET types and gives advice to the server's programmer.
-    private static string Explain(JsonException error, ReadOnlySpan<byte> json) =>
+    private static string Explain(JsonException error) =>
         error.Message.Contains("nullability annotation", StringComparison.Ordinal) ? $"{error.Path} must not be null."
         : error.Message.Contains("could not be converted", StringComparison.Ordinal) ? $"{error.Path} has the wrong type, or is out of range."
         : error.Message.Split("missing required properties including: ") is [_, string names] ? $"{error.Path} lacks {names}"
-        : error.InnerException is JsonException syntax ? $"line {JsonText.PlaceOf(syntax, json).Line} is not valid JSON: {JsonText.Explain(syntax)}"
+        : error.InnerException is JsonException syntax ? $"line {JsonText.LineOf(syntax)} is not valid JSON: {JsonText.Explain(syntax)}"
             : TypeName().Replace(error.Message, "");
 
     [GeneratedRegex(@" (contained in|for|of|on|in) type '[^']*'")]

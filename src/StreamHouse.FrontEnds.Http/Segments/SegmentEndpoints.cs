@@ -41,8 +41,7 @@ internal static class SegmentEndpoints
             Arguments.InRange(nameof(from), from, 0, 0, long.MaxValue),
             Arguments.InRange(nameof(limit), limit, 100, 1, options.SegmentsPageMax),
             ct);
-        return Results.Json(
-            new SegmentList(topic, partition, [.. rows.Select(Summarize)]), ApiJson.Context.SegmentList);
+        return ApiJson.Answer(new SegmentList(topic, partition, [.. rows.Select(Summarize)]));
     }
 
     private static SegmentSummary Summarize(SegmentRow row) => new(

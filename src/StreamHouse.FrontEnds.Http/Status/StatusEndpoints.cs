@@ -45,16 +45,15 @@ internal static class StatusEndpoints
     }
 
     /// <summary>The response of <c>/health/live</c>.</summary>
-    public static IResult Live() => Results.Json(new Health("live"), ApiJson.Context.Health);
+    public static IResult Live() => ApiJson.Answer(new Health("live"));
 
     private static IResult Describe(IBroker broker)
     {
         BrokerStatus status = broker.Server.Status;
-        return Results.Json(
+        return ApiJson.Answer(
             new ServerStatus(
                 ServerIdentity.Version, status.ClusterId, broker.Server.Incarnation, status.Topics, status.Partitions, status.TailBytes, status.TailBytesMax,
-                status.NodeLogBytes, status.ObjectStore),
-            ApiJson.Context.ServerStatus);
+                status.NodeLogBytes, status.ObjectStore));
     }
 
     private static Task CheckAsync(HttpContext context, ReadinessProbe probe, AccessControl access) =>
@@ -68,7 +67,7 @@ internal static class StatusEndpoints
         if (report.WantsClients)
         {
             Health health = new(report.State == HealthState.Ready ? "ready" : "degraded", checks);
-            await context.Response.WriteAsJsonAsync(health, ApiJson.Context.Health, contentType: null, context.RequestAborted);
+            await context.Response.WriteAsJsonAsync(health, ApiJson.Options, contentType: null, context.RequestAborted);
             return;
         }
         string detail = string.Join(' ', checks.Where(c => c.Detail is not null).Select(Explain));

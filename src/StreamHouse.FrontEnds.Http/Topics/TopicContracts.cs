@@ -1,4 +1,5 @@
 using System.Text.Json;
+using StreamHouse.Client;
 using StreamHouse.FrontEnds.Http.Elasticity;
 using StreamHouse.Services.Inspection;
 
@@ -50,7 +51,7 @@ internal sealed record TopicList(IReadOnlyList<TopicSummary> Topics, int Total);
 internal sealed record PartitionList(TopicSummary Topic, IReadOnlyList<PartitionRow> Partitions);
 
 /// <summary>All settings of a topic, by name.</summary>
-internal sealed record TopicSettingList(IReadOnlyList<SettingRow> Settings);
+internal sealed record TopicSettingList(IReadOnlyList<TopicSettingInfo> Settings);
 
 /// <summary>A topic with its settings and the state of its partitions.</summary>
 /// <param name="Name">Name of the topic.</param>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
@@ -11,6 +12,7 @@ using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security.Rights;
 using StreamHouse.Services.Security.Web;
 using StreamHouse.Services.Settings;
+using TopicBrowser = StreamHouse.Services.Inspection.TopicBrowser;
 
 namespace StreamHouse.FrontEnds.Http.Topics;
 
@@ -31,7 +33,7 @@ internal static class TopicEndpoints
         api.MapGet("/topics/{topic}/settings", ListSettings).Needs(RightTo.DescribeTopicSettings)
             .WithSummary("Lists a topic's settings, with their defaults and what they do.").Produces<TopicSettingList>();
         api.MapGet("/topics/{topic}/objects", MapObjectsAsync).Needs(RightTo.ListObjects)
-            .WithSummary("Shows which objects hold which offsets, for a page of a topic's partitions.").Produces<ObjectMap>();
+            .WithSummary("Shows which objects hold which offsets, for a page of a topic's partitions.").Produces<ObjectMapInfo>();
         api.MapPatch("/topics/{topic}", AlterAsync).NeedsLogin()
             .WithSummary("Changes a topic's settings, or adds partitions.")
             .Accepts<AlterTopic>("application/json").Produces<TopicDetails>();
@@ -50,7 +52,7 @@ internal static class TopicEndpoints
             _ => throw Arguments.Invalid($"'order' is '{order}'. It must be name, size, partitions or traffic."),
         };
         FoundTopics found = await browser.SearchAsync(context.Caller(), new(search ?? "", chosen), Page.OrAll(skip, limit), context.RequestAborted);
-        return Results.Json(new TopicList([.. found.Topics.Select(Summarize)], found.Total), ApiJson.Context.TopicList);
+        return ApiJson.Answer(new TopicList([.. found.Topics.Select(Summarize)], found.Total));
     }
 
     private static async Task<IResult> ListPartitionsAsync(
@@ -58,20 +60,19 @@ internal static class TopicEndpoints
     {
         TopicDescription found = broker.RequireTopic(topic);
         IReadOnlyList<PartitionRow> rows = await browser.ListPartitionsAsync(found, Page.Of(skip, limit), ct);
-        return Results.Json(new PartitionList(Summarize(new(found, await browser.MeasureAsync(found, ct))), rows), ApiJson.Context.PartitionList);
+        return ApiJson.Answer(new PartitionList(Summarize(new(found, await browser.MeasureAsync(found, ct))), rows));
     }
 
     private static IResult ListSettings(string topic, IBroker broker) =>
-        Results.Json(new TopicSettingList(TopicBrowser.ListSettings(broker.RequireTopic(topic))), ApiJson.Context.TopicSettingList);
+        ApiJson.Answer(new TopicSettingList(TopicBrowser.ListSettings(broker.RequireTopic(topic))));
 
     private static async Task<IResult> MapObjectsAsync(
-        string topic, int? skip, int? limit, long? from, int? slices, IBroker broker, TopicBrowser browser, CancellationToken ct) => Results.Json(
-        await browser.MapObjectsAsync(broker.RequireTopic(topic), Page.Of(skip, limit, TopicBrowser.MappedPartitionsMax), from ?? 0, slices, ct),
-        ApiJson.Context.ObjectMap);
+        string topic, int? skip, int? limit, long? from, int? slices, IBroker broker, TopicBrowser browser, CancellationToken ct) => ApiJson.Answer(
+        await browser.MapObjectsAsync(broker.RequireTopic(topic), Page.Of(skip, limit, TopicBrowser.MappedPartitionsMax), from ?? 0, slices, ct));
 
     private static async Task<IResult> CreateAsync(HttpContext context, IBroker broker)
     {
-        CreateTopic body = await JsonBody.ReadAsync(context, ApiJson.Context.CreateTopic);
+        CreateTopic body = await JsonBody.ReadAsync<CreateTopic>(context);
         TopicName.ThrowIfInvalid(body.Name);
         TopicConfig config = TopicConfig.Parse((body.Config ?? ImmutableDictionary<string, JsonElement>.Empty)
             .Select(setting => KeyValuePair.Create(setting.Key, SettingText(setting.Key, setting.Value))));
@@ -80,15 +81,15 @@ internal static class TopicEndpoints
             body.Name, body.Partitions, ParseDurability(body.Durability), config, body.ReplicationFactor, dryRun: false, context.RequestAborted);
         context.Response.Headers.Location = $"/v1/topics/{topic.Name}";
         TopicDetails details = await DescribeAsync(broker, topic, context) with { ReplicationFactor = factor };
-        return Results.Json(details, ApiJson.Context.TopicDetails, statusCode: StatusCodes.Status201Created);
+        return ApiJson.Answer(details, StatusCodes.Status201Created);
     }
 
     private static async Task<IResult> GetAsync(string topic, HttpContext context, IBroker broker) =>
-        Results.Json(await DescribeAsync(broker, broker.RequireTopic(topic), context), ApiJson.Context.TopicDetails);
+        ApiJson.Answer(await DescribeAsync(broker, broker.RequireTopic(topic), context));
 
     private static async Task<IResult> AlterAsync(string topic, HttpContext context, IBroker broker)
     {
-        AlterTopic body = await JsonBody.ReadAsync(context, ApiJson.Context.AlterTopic);
+        AlterTopic body = await JsonBody.ReadAsync<AlterTopic>(context);
         TopicConfigChange[] changes = [.. (body.Config ?? ImmutableDictionary<string, JsonElement>.Empty).Select(static c =>
             c.Value.ValueKind == JsonValueKind.Null
                 ? new TopicConfigChange(c.Key, TopicConfigOperation.Reset)
@@ -96,7 +97,7 @@ internal static class TopicEndpoints
         context.Caller().Demand(RightTo.AlterTopic(addsPartitions: body.Partitions is not null, changesSettings: changes.Length > 0), topic);
         TopicDescription altered = await context.Changes().AlterTopicAsync(
             broker.RequireTopic(topic), body.Partitions, changes, context.RequestAborted);
-        return Results.Json(await DescribeAsync(broker, altered, context), ApiJson.Context.TopicDetails);
+        return ApiJson.Answer(await DescribeAsync(broker, altered, context));
     }
 
     private static async Task<IResult> DeleteAsync(string topic, HttpContext context, IBroker broker)

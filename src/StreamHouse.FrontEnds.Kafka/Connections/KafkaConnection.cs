@@ -4,9 +4,9 @@ using StreamHouse.FrontEnds.Kafka.Clients;
 using StreamHouse.FrontEnds.Kafka.Dispatch;
 using StreamHouse.FrontEnds.Kafka.Frames;
 using StreamHouse.FrontEnds.Kafka.Logins;
-using StreamHouse.FrontEnds.Kafka.Polling;
 using StreamHouse.FrontEnds.Kafka.Replies;
 using StreamHouse.Kafka;
+using StreamHouse.Threads;
 
 namespace StreamHouse.FrontEnds.Kafka.Connections;
 
@@ -285,7 +285,7 @@ internal sealed class KafkaConnection
             }
             else
             {
-                await EventLoop.LeaveAsync();
+                await CurrentWork.MayBeLongAsync();
             }
         }
         int received = await _transport.ReceiveAsync(_frames.Space(), isRest);
@@ -360,13 +360,13 @@ internal sealed class KafkaConnection
         Volatile.Write(ref _receivingSince, 0);
         NoteActivity();
         long now = Volatile.Read(ref _lastActive);
-        bool mayStay = !EventLoop.IsShared || _services.Clock.GetElapsedTime(_turnBegan ??= now, now) < TurnMax;
-        return mayStay && HasRoom && TryBegin(frame, mustBeShort: EventLoop.IsShared) ? ValueTask.CompletedTask : BeginElsewhereAsync(frame);
+        bool mayStay = !CurrentWork.MustBeShort || _services.Clock.GetElapsedTime(_turnBegan ??= now, now) < TurnMax;
+        return mayStay && HasRoom && TryBegin(frame, mustBeShort: CurrentWork.MustBeShort) ? ValueTask.CompletedTask : BeginElsewhereAsync(frame);
     }
 
     private async ValueTask BeginElsewhereAsync(BufferSlice frame)
     {
-        await EventLoop.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         if (!HasRoom)
         {
             await WaitAsync(_isListing ? _replies.WaitUntilDrainedAsync() : _replies.WaitForRoomAsync());

@@ -4,10 +4,10 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.FrontEnds.Kafka.Clients;
 using StreamHouse.FrontEnds.Kafka.Dispatch;
 using StreamHouse.FrontEnds.Kafka.Frames;
-using StreamHouse.FrontEnds.Kafka.Polling;
 using StreamHouse.FrontEnds.Kafka.Producing;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Produce;
+using StreamHouse.Threads;
 
 namespace StreamHouse.FrontEnds.Kafka.Connections;
 
@@ -124,7 +124,7 @@ internal sealed class LargeProduce(
         try
         {
             await ReceiveAsync(bytes);
-            await EventLoop.LeaveAsync();
+            await CurrentWork.MayBeLongAsync();
             _view.Show(topic, partition);
             stored = Append(Take(bytes)) ?? stored;
         }

@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using StreamHouse.FrontEnds.Kafka.Polling;
+using StreamHouse.Threads;
 
 namespace StreamHouse.FrontEnds.Kafka.Connections;
 
@@ -43,7 +43,7 @@ internal sealed class Linger
 
     private async Task DropAsync(KafkaConnection connection, Transport transport)
     {
-        await EventLoop.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         try
         {
             while (await transport.ReceiveLateAsync(Dropped).ConfigureAwait(false) > 0)

@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.FrontEnds.Kafka.Polling;
 using StreamHouse.FrontEnds.Kafka.Replies;
+using StreamHouse.Threads;
 
 namespace StreamHouse.FrontEnds.Kafka.Connections;
 
@@ -56,7 +57,7 @@ internal sealed class PlainTransport(PolledSocket socket) : Transport
 
     private static async ValueTask<int> LeaveAsync()
     {
-        await EventLoop.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         return 0;
     }
 
@@ -77,7 +78,7 @@ internal sealed class PlainTransport(PolledSocket socket) : Transport
     {
         if (pieces.Bytes > ShortBytes)
         {
-            await EventLoop.LeaveAsync();
+            await CurrentWork.MayBeLongAsync();
         }
         int next = 0;
         for (int i = 0; i < pieces.Pinned.Count; i++)

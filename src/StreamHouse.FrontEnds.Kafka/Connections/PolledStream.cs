@@ -1,4 +1,5 @@
 using StreamHouse.FrontEnds.Kafka.Polling;
+using StreamHouse.Threads;
 
 namespace StreamHouse.FrontEnds.Kafka.Connections;
 
@@ -27,7 +28,7 @@ internal sealed class PolledStream(PolledSocket polled) : ClientStream(polled.So
             await wait.ConfigureAwait(false);
             if (_readsInTurn > ReadsInTurnMax)
             {
-                await EventLoop.LeaveAsync();
+                await CurrentWork.MayBeLongAsync();
             }
             cancellationToken.ThrowIfCancellationRequested();
             if (buffer.IsEmpty)

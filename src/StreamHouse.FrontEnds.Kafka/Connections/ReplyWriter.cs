@@ -1,12 +1,11 @@
 using System.Net.Sockets;
 using System.Numerics;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.FrontEnds.Kafka.Clients;
 using StreamHouse.FrontEnds.Kafka.Frames;
-using StreamHouse.FrontEnds.Kafka.Polling;
 using StreamHouse.FrontEnds.Kafka.Replies;
 using StreamHouse.Kafka;
 using StreamHouse.Services.Security.Limits;
+using StreamHouse.Threads;
 
 namespace StreamHouse.FrontEnds.Kafka.Connections;
 
@@ -81,9 +80,9 @@ internal sealed class ReplyWriter
         while (true)
         {
             // All producers wait for the node log's thread. So it makes one send of brief responses, and no more.
-            if (SyncingThread.IsCurrent && _replies.PeekReady() is { } next && (last is not null || !next.IsBrief))
+            if (SharedThread.Role == ThreadRole.Syncing && _replies.PeekReady() is { } next && (last is not null || !next.IsBrief))
             {
-                await EventLoop.LeaveAsync();
+                await CurrentWork.MayBeLongAsync();
             }
             if (!TryCollect())
             {
@@ -184,7 +183,7 @@ internal sealed class ReplyWriter
             }
         }
         while (_output.Bytes < BytesPerSend && (!_isLastSend || !IsOpen)
-            && (!SyncingThread.IsCurrent || _replies.PeekReady() is { IsBrief: true }) && _replies.TryTake(last: false, out reply));
+            && (SharedThread.Role != ThreadRole.Syncing || _replies.PeekReady() is { IsBrief: true }) && _replies.TryTake(last: false, out reply));
         return true;
     }
 

@@ -2,8 +2,8 @@ using System.Buffers;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
-using StreamHouse.FrontEnds.Kafka.Polling;
 using StreamHouse.FrontEnds.Kafka.Replies;
+using StreamHouse.Threads;
 
 namespace StreamHouse.FrontEnds.Kafka.Connections;
 
@@ -44,7 +44,7 @@ internal sealed class TlsTransport(ClientStream connection, SslStream stream) : 
             await SendJoinedAsync(pieces).ConfigureAwait(false);
             return;
         }
-        await EventLoop.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         foreach (ArraySegment<byte> piece in pieces.Pieces)
         {
             await stream.WriteAsync(piece, CancellationToken.None);

@@ -14,6 +14,7 @@ using StreamHouse.Services.Budgets;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security;
+using StreamHouse.Threads;
 
 namespace StreamHouse.FrontEnds.Kafka.Fetching;
 
@@ -95,21 +96,7 @@ internal sealed class FetchApi(
             Resolve(plan.Partitions, fetch, known, outcome.Errors, wanted);
         }
         client.Asked.NoteFetch(wanted, client.Id, broker.SplitClients);
-        if (client.Promises.TakeUsed(wanted) is { } used)
-        {
-            // A promise that is not removed expires.
-            await EventLoop.LeaveAsync();
-            await new PromisedEnds(broker, _services.Clock).RemoveAsync(used).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-        if (FetchDetours.NamesEpochs(plan.Partitions) && broker.Cluster.HasHolders())
-        {
-            await EventLoop.LeaveAsync();
-            outcome = await _detours.CompareAsync(outcome, wanted, plan.Partitions, client.Closed);
-        }
-        if (limits.Rack.Length > 0 && !isFromThisZone && !directory.IsCold && directory.FindIn(limits.Rack, client) is { } brokers)
-        {
-            outcome = _detours.Redirect(outcome, wanted, brokers, limits.Rack);
-        }
+        outcome = await FindDetoursAsync(outcome, wanted, plan, client, isFromThisZone ? "" : limits.Rack);
         if (wanted.Count == 0)
         {
             return outcome;
@@ -136,7 +123,7 @@ internal sealed class FetchApi(
                 }
                 else
                 {
-                    await EventLoop.LeaveAsync();
+                    await CurrentWork.MayBeLongAsync();
                 }
             }
             FetchResult result = await ReadAsync(fetch, request, client);
@@ -155,6 +142,28 @@ internal sealed class FetchApi(
             EventLoop.StayNoMore();
             return await ReadAsync(turn, plan, limits with { Wait = TimeSpan.Zero }, client, caller);
         }
+    }
+
+    /// <summary>Takes those partitions out of the read whose epochs differ, or that the client should read in its own zone.</summary>
+    private async ValueTask<FetchOutcome> FindDetoursAsync(
+        FetchOutcome outcome, List<FetchPartition> wanted, FetchPlan plan, KafkaClient client, string otherZone)
+    {
+        if (client.Promises.TakeUsed(wanted) is { } used)
+        {
+            // A promise that is not removed expires.
+            await CurrentWork.MayBeLongAsync();
+            await new PromisedEnds(broker, _services.Clock).RemoveAsync(used).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        if (FetchDetours.NamesEpochs(plan.Partitions) && broker.Cluster.HasHolders())
+        {
+            await CurrentWork.MayBeLongAsync();
+            outcome = await _detours.CompareAsync(outcome, wanted, plan.Partitions, client.Closed);
+        }
+        if (otherZone.Length > 0 && !directory.IsCold && directory.FindIn(otherZone, client) is { } brokers)
+        {
+            outcome = _detours.Redirect(outcome, wanted, brokers, otherZone);
+        }
+        return outcome;
     }
 
     private static ColdReader ColdReaderOf(KafkaClient client, string rack)

@@ -2,12 +2,12 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.FrontEnds.Kafka.Metadata;
-using StreamHouse.FrontEnds.Kafka.Polling;
 using StreamHouse.FrontEnds.Kafka.Replies;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Fetch;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Services.Metrics;
+using StreamHouse.Threads;
 
 namespace StreamHouse.FrontEnds.Kafka.Fetching;
 
@@ -97,7 +97,7 @@ internal sealed class FetchReply : PendingReply
 
     public override void Prepare()
     {
-        if (!EventLoop.IsShared)
+        if (!CurrentWork.MustBeShort)
         {
             Result?.Dispose();
         }

@@ -244,7 +244,7 @@ internal sealed class MetadataHandler(IBroker broker, KafkaOptions options, Brok
             LeaderEpoch = (int)epoch,
             ReplicaNodes = replicas,
             IsrNodes = quorum is null ? replicas : brokers.WithColdServers(partition.Partition, quorum.IdsOf(static r => r.IsInSync)),
-            OfflineReplicas = quorum?.IdsOf(r => r.Role == ReplicaRole.Offline || brokers.Find(r.Holder.NodeId) is null)
+            OfflineReplicas = quorum?.IdsOf(r => r.Role == Client.PartitionRole.Offline || brokers.Find(r.Holder.NodeId) is null)
                 ?? (leader is null ? replicas : []),
         };
     }

@@ -1,12 +1,12 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Win32.SafeHandles;
-using StreamHouse.Contracts.Threading;
+using StreamHouse.Threads;
 
 namespace StreamHouse.FrontEnds.Kafka.Polling;
 
 /// <summary>
 /// An event loop: one thread polls many sockets and resumes their handlers inline. It reads and starts short requests itself, because waking another
-/// thread would cost more than the request. Longer work leaves the loop, see <see cref="LeaveAsync"/>.
+/// thread would cost more than the request. Longer work leaves the loop, see <see cref="CurrentWork.MayBeLongAsync"/>.
 /// </summary>
 internal sealed class EventLoop : IDisposable
 {
@@ -55,12 +55,9 @@ internal sealed class EventLoop : IDisposable
     /// <summary>Whether the current thread belongs to an event loop.</summary>
     public static bool IsCurrent => _current is not null;
 
-    /// <summary>Whether other connections wait for the current thread, because it belongs to a loop or syncs the node log.</summary>
-    public static bool IsShared => SharedThread.IsCurrent;
-
     /// <summary>
     /// From here on the awaits of an asynchronous method resume on this thread if it belongs to a loop. The caller gets its own context back. Tasks
-    /// started meanwhile also return to the loop, until they call <see cref="SharedThread.LeaveAsync"/>.
+    /// started meanwhile also return to the loop, until they call <see cref="CurrentWork.MayBeLongAsync"/>.
     /// </summary>
     public static void Stay()
     {
@@ -83,9 +80,6 @@ internal sealed class EventLoop : IDisposable
 
     /// <summary>Resumes on the loop's thread. Later awaits resume on the thread that completes them.</summary>
     public EnterAwaiter EnterAsync() => new(this);
-
-    /// <summary>Resumes on a pool thread if <see cref="IsShared"/> is true.</summary>
-    public static ConfiguredTaskAwaitable LeaveAsync() => SharedThread.LeaveAsync();
 
     /// <summary>Starts watching a socket.</summary>
     /// <param name="socket">The socket.</param>
@@ -176,7 +170,7 @@ internal sealed class EventLoop : IDisposable
     private void Run()
     {
         _current = this;
-        SharedThread.MarkLoop(true);
+        SharedThread.Role = ThreadRole.Loop;
         byte[] changes = GC.AllocateArray<byte>(ChangesBytes, pinned: true);
         while (!_stopping)
         {

@@ -1,6 +1,5 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.FrontEnds.Kafka.Clients;
 using StreamHouse.FrontEnds.Kafka.Metadata;
 using StreamHouse.FrontEnds.Kafka.Replies;
@@ -9,6 +8,7 @@ using StreamHouse.Kafka.Messages;
 using StreamHouse.Kafka.Produce;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Services.Security.Limits;
+using StreamHouse.Threads;
 
 namespace StreamHouse.FrontEnds.Kafka.Producing;
 
@@ -166,7 +166,7 @@ internal sealed class ProduceReply : PendingReply
         return false;
     }
 
-    private void AwaitNext() => SyncingThread.ContinueAfter(_hints ?? (Task)_parts[_waitingFor].Append!, _step!);
+    private void AwaitNext() => CurrentWork.AcknowledgeAfter(_hints ?? (Task)_parts[_waitingFor].Append!, _step!);
 
     private void Step()
     {
@@ -175,7 +175,7 @@ internal sealed class ProduceReply : PendingReply
             _completed = true;
 
             // The other replies of the same sync complete first, so that one send carries them all.
-            SyncingThread.RunLast(_continuation!);
+            SharedThread.RunLast(_continuation!);
         }
         else
         {

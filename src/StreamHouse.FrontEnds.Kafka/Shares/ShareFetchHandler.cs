@@ -9,6 +9,7 @@ using StreamHouse.Services.Budgets;
 using StreamHouse.Services.Routing;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Rights;
+using StreamHouse.Threads;
 using Request = StreamHouse.Kafka.Messages.ShareFetchRequest;
 
 namespace StreamHouse.FrontEnds.Kafka.Shares;
@@ -37,7 +38,7 @@ internal sealed class ShareFetchHandler(IBroker broker, ShareSessions sessions, 
             (NamedPartition[] named, TopicPartition[] forgotten, bool acknowledges) = ShareFetchParts.Of(request);
             if (!AreKnown(named))
             {
-                await EventLoop.LeaveAsync();
+                await CurrentWork.MayBeLongAsync();
                 await broker.ReadTopicsAsync();
             }
 
@@ -56,7 +57,7 @@ internal sealed class ShareFetchHandler(IBroker broker, ShareSessions sessions, 
             answer.Complete(fetched, acks);
             if (answer.NeedsLeaders)
             {
-                await EventLoop.LeaveAsync();
+                await CurrentWork.MayBeLongAsync();
                 answer.NameLeaders(await directory.ListAsync(call.Client, isFresh: true));
             }
 

@@ -4,7 +4,6 @@ using StreamHouse.FrontEnds.Kafka.Dispatch;
 using StreamHouse.FrontEnds.Kafka.Groups;
 using StreamHouse.Kafka;
 using StreamHouse.Services.Security;
-using StreamHouse.Services.Security.Audit;
 using StreamHouse.Services.Security.Rights;
 using Request = StreamHouse.Kafka.Messages.ShareGroupHeartbeatRequest;
 using Response = StreamHouse.Kafka.Messages.ShareGroupHeartbeatResponse;

@@ -1,10 +1,10 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Queues;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Kafka.Clients;
 using StreamHouse.Kafka;
+using StreamHouse.Threads;
 
 namespace StreamHouse.FrontEnds.Kafka.Shares;
 
@@ -134,7 +134,7 @@ internal sealed class ShareSessions(IBroker broker, int sessionsMax)
 
     private async Task ReleaseAsync(ShareSession session)
     {
-        await SharedThread.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         SettlementKind kind = session.Epoch == ShareSession.CloseEpoch ? SettlementKind.Closed : SettlementKind.Disconnected;
         Settlement[] all = [.. session.TakenFrom.Keys.Select(partition => new Settlement(partition, session.Holder, kind, []))];
 

@@ -6,7 +6,6 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Hosting.Peers;
 using StreamHouse.Raft.Hosting.Links;
@@ -17,6 +16,7 @@ using StreamHouse.Replication.Nodes;
 using StreamHouse.Services.Listening;
 using StreamHouse.Storage.Files;
 using StreamHouse.Storage.NodeLogs;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Hosting.Clusters;
 
@@ -83,7 +83,7 @@ internal static class EngineRehearsal
             buffer.Release();
 
             // The front ends wait in this way.
-            SyncingThread.ContinueAfter(append, static () => { });
+            CurrentWork.AcknowledgeAfter(append, static () => { });
             if (await append.WaitAsync(ct) is { Error: BrokerErrorCode.None } result)
             {
                 return result;

@@ -96,9 +96,9 @@ internal static partial class Rehearsal
     {
         public ReplicatedNode Node { get; set; } = null!;
 
-        public async Task<PooledBytes> CallAsync(string address, string call, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct)
+        public async Task<RentedBytes> CallAsync(string address, string call, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct)
         {
-            using var joined = PooledBytes.Join(request);
+            using var joined = RentedBytes.Join(request);
             return await Node.AnswerAsync(call, joined.Memory, ct);
         }
 

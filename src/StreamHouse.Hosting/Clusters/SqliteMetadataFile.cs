@@ -4,10 +4,10 @@ using Microsoft.Data.Sqlite;
 using Microsoft.Win32.SafeHandles;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.Metadata.Sqlite;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Hosting.Clusters;
 
@@ -73,7 +73,7 @@ internal sealed class SqliteMetadataFile : IMetadataFile
 
     public async Task<T> ReadAsync<T>(Func<SqlSession, T> work, CancellationToken ct)
     {
-        await SharedThread.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         await _places.WaitAsync(ct);
         SqlSession? reader = null;
         try

@@ -9,7 +9,6 @@ using StreamHouse.Broker.Recovery.Checkpoints;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.FrontEnds.Http;
 using StreamHouse.FrontEnds.Kafka.Polling;
 using StreamHouse.Hosting.Peers;
@@ -34,7 +33,6 @@ using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Metadata.Postgres;
 using StreamHouse.Storage.Objects;
 using StreamHouse.Storage.Scratch;
-using StreamHouse.Storage.Threads;
 
 namespace StreamHouse.Hosting.Engines;
 
@@ -78,7 +76,6 @@ internal sealed class Engine : IAsyncDisposable
     /// <exception cref="StartupException">A store cannot be used. The stores opened before it are closed again.</exception>
     public static async Task<Engine> StartAsync(DataFolder? folder, Surroundings host, CancellationToken ct)
     {
-        Relay.RunElsewhere = SpareThreads.Run;
         Undo undo = new();
         try
         {

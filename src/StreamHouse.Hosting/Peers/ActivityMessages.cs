@@ -2,10 +2,10 @@ using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Insight;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.FrontEnds.Grpc.Insight;
 using StreamHouse.Rpc.Peer.V1;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Insight;
+using StreamHouse.Services.Messages;
 using static StreamHouse.Rpc.Peer.V1.ReadActivityResponse.Types;
 using Check = StreamHouse.Rpc.V1.FleetHealth.Types.Check;
 
@@ -18,13 +18,13 @@ internal static class ActivityMessages
     {
         NewestStep = report.Activity.NewestStep,
         Samples = { report.Activity.Samples.Select(Of) },
-        PerSecond = InsightMessages.Of(report.Activity.PerSecond),
-        Topics = { report.Activity.Topics.Select(InsightMessages.Of) },
-        Groups = { report.Activity.Groups.Select(InsightMessages.Of) },
+        PerSecond = AnswerMessages.ToMessage(report.Activity.PerSecond),
+        Topics = { report.Activity.Topics.Select(AnswerMessages.ToMessage) },
+        Groups = { report.Activity.Groups.Select(AnswerMessages.ToMessage) },
         Health = (int)report.Health.State,
         Checks = { report.Health.Checks.Select(c => new Check { Name = c.Name, Error = c.Error ?? "" }) },
         TimelineSinceMs = report.Timeline.Since.ToUnixTimeMilliseconds(),
-        Timeline = { report.Timeline.Events.Select(InsightMessages.Of) },
+        Timeline = { report.Timeline.Events.Select(AnswerMessages.ToMessage) },
     };
 
     public static ServerReport Of(ReadActivityResponse response) => new(
@@ -49,12 +49,12 @@ internal static class ActivityMessages
     {
         From = NullIfEmpty(change.FromAgent),
         Partitions = change.Partitions,
-        Examples = [.. change.Examples.Select(p => new NamedPartition(p.Topic, p.Partition))],
+        Examples = [.. change.Examples.Select(p => new Client.TopicPartition(p.Topic, p.Partition))],
     };
 
     private static Sample Of(ActivitySample sample)
     {
-        Sample message = new() { Step = sample.Step, PerSecond = InsightMessages.Of(sample.PerSecond) };
+        Sample message = new() { Step = sample.Step, PerSecond = AnswerMessages.ToMessage(sample.PerSecond) };
         message.Latency.AddRange(
             sample.Latency.Select(b => new Bucket { Durability = (int)b.Durability, Index = b.Index, Appends = b.Appends, Sum = Of(b.Sum) }));
         message.Slowest.AddRange(sample.Slowest.Select(a => new Slow

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Hosting.Peers.Calling;
 using StreamHouse.Hosting.Peers.Release060;
 using StreamHouse.Raft.Hosting;
@@ -12,6 +11,7 @@ using StreamHouse.Raft.Hosting.Transport;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Replication.Recordings;
 using StreamHouse.Services.Listening;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Hosting.Peers;
 
@@ -80,14 +80,16 @@ internal sealed class Peering : IAsyncDisposable
         return Older.DisposeAsync();
     }
 
-    private Task<PooledBytes>? Answer(string call, ReadOnlyMemory<byte> request, CancellationToken ct) =>
+    private static TimeSpan Syncing(Func<TimeSpan> step) => SharedThread.Run(ThreadRole.Syncing, static own => own(), step);
+
+    private Task<RentedBytes>? Answer(string call, ReadOnlyMemory<byte> request, CancellationToken ct) =>
         call is TransactionCalls.Claim or TransactionCalls.Marker ? Engine?.Invoke(call, request, ct) : Service?.AnswerAsync(call, request, ct);
 
     private sealed class RaftPorts(Peering peering, LinkService service, PeerAccess access) : SystemPorts(access)
     {
         // The thread that applies a batch also sends its acknowledgement.
         public override IHostLoop CreateLoop(HostLoopKind kind, Func<TimeSpan> step) =>
-            base.CreateLoop(kind, kind == HostLoopKind.Groups && service == LinkService.Replicas ? () => SyncingThread.Run(step) : step);
+            base.CreateLoop(kind, kind == HostLoopKind.Groups && service == LinkService.Replicas ? () => Syncing(step) : step);
 
         public override Task<IAsyncDisposable> ListenAsync(RaftHostOptions options, ITransportEvents events, CancellationToken ct) =>
             Task.FromResult<IAsyncDisposable>(

@@ -20,7 +20,7 @@ internal sealed class TransactionCalls(INodeLinks links, Action<ClusterNode> onS
     public const string Marker = "marker";
 
     /// <summary>See <see cref="CallHandler"/>.</summary>
-    public static Task<PooledBytes> AnswerAsync(PeerRequests peer, string call, ReadOnlyMemory<byte> request, CancellationToken ct) => call == Claim
+    public static Task<RentedBytes> AnswerAsync(PeerRequests peer, string call, ReadOnlyMemory<byte> request, CancellationToken ct) => call == Claim
         ? ClaimAsync(peer, ClaimRequest.Parser.ParseFrom(request.Span), ct)
         : WriteMarkerAsync(peer, WriteMarkerRequest.Parser.ParseFrom(request.Span), ct);
 
@@ -30,10 +30,10 @@ internal sealed class TransactionCalls(INodeLinks links, Action<ClusterNode> onS
     public Task<WriteMarkerResponse>? TryWriteMarker(ClusterNode leader, WriteMarkerRequest request, TimeSpan limit, CancellationToken ct) =>
         OlderServers.FindLinks(leader) is { } address ? AskAsync(leader, address, Marker, request, WriteMarkerResponse.Parser, limit, ct) : null;
 
-    private static async Task<PooledBytes> ClaimAsync(PeerRequests peer, ClaimRequest request, CancellationToken ct) =>
+    private static async Task<RentedBytes> ClaimAsync(PeerRequests peer, ClaimRequest request, CancellationToken ct) =>
         Replies.OfBytes(new ClaimResponse { Number = await peer.ClaimAsync(PeerMessages.Of(request), ct) }.ToByteArray());
 
-    private static async Task<PooledBytes> WriteMarkerAsync(PeerRequests peer, WriteMarkerRequest request, CancellationToken ct)
+    private static async Task<RentedBytes> WriteMarkerAsync(PeerRequests peer, WriteMarkerRequest request, CancellationToken ct)
     {
         await peer.WriteMarkerAsync(PeerMessages.Of(request.Partition), PeerMessages.Of(request), ct);
         return Replies.OfBytes(default);
@@ -47,7 +47,7 @@ internal sealed class TransactionCalls(INodeLinks links, Action<ClusterNode> onS
         late.CancelAfter(limit);
         try
         {
-            using PooledBytes reply = Replies.Open(await links.CallAsync(url["https://".Length..], call, [request.ToByteArray()], late.Token));
+            using RentedBytes reply = Replies.Open(await links.CallAsync(url["https://".Length..], call, [request.ToByteArray()], late.Token));
             return parser.ParseFrom(reply.Memory.Span);
         }
         catch (Exception e) when (e is not BrokerException)

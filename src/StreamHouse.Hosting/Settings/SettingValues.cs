@@ -91,7 +91,7 @@ internal sealed class SettingValues(SettingCatalog catalog)
         }
         catch (JsonException e)
         {
-            Failures.Add($"{path}: line {JsonText.PlaceOf(e, JsonOf(bytes)).Line} is not valid JSON: {JsonText.Explain(e)}");
+            Failures.Add($"{path}: line {JsonText.LineOf(e)} is not valid JSON: {JsonText.Explain(e)}");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException or InvalidOperationException
             or ArgumentException)

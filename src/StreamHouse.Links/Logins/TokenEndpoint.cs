@@ -1,8 +1,6 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
-using System.Text.Json;
-using System.Text.Json.Serialization;
+using Duende.IdentityModel.Client;
 using StreamHouse.Broker.Mirroring.Links;
 using StreamHouse.Links.Connections;
 using StreamHouse.Links.Settings;
@@ -21,63 +19,49 @@ internal static class TokenEndpoint
     public static async Task<BearerToken> AskAsync(SourceOptions link)
     {
         Uri url = new(link.TokenUrl);
-        string name = $"The token endpoint at {url.Authority}";
         using HttpClient http = Connect(link, url);
-        Dictionary<string, string> fields = new()
+        using ClientCredentialsTokenRequest request = new()
         {
-            ["grant_type"] = "client_credentials", ["scope"] = link.TokenScope, ["audience"] = link.TokenAudience,
+            RequestUri = url, ClientId = link.User, ClientSecret = link.ReadPassword(), Scope = link.TokenScope,
         };
-        using FormUrlEncodedContent form = new(fields.Where(field => field.Value.Length > 0));
-        try
+        request.Parameters.AddOptional("audience", link.TokenAudience);
+        TokenResponse response = await http.RequestClientCredentialsTokenAsync(request);
+        if (response is { IsError: false, AccessToken: { Length: > 0 } token })
         {
-            using HttpResponseMessage response = await http.PostAsync(url, form);
-            Answer? answer = Parse(await response.Content.ReadAsStreamAsync());
-            if (response.IsSuccessStatusCode && answer?.Token is { Length: > 0 } token)
-            {
-                return new BearerToken(token, TimeSpan.FromSeconds(Math.Clamp(answer.Seconds ?? UnstatedLifeSeconds, 0, TimeSpan.SecondsPerDay)));
-            }
+            int seconds = response.TryGet("expires_in") is null ? UnstatedLifeSeconds : response.ExpiresIn;
+            return new BearerToken(token, TimeSpan.FromSeconds(Math.Clamp(seconds, 0, TimeSpan.SecondsPerDay)));
+        }
+        throw new LinkException($"The token endpoint at {url.Authority} {Explain(response, link)}");
+    }
 
+    private static string Explain(TokenResponse response, SourceOptions link)
+    {
+        if (response.HttpResponse is { } answer)
+        {
             // Only the standard's codes are shown, because any other text may repeat the secret.
-            string code = answer?.Error is "invalid_request" or "invalid_client" or "invalid_scope" or "unauthorized_client" or "access_denied"
-                ? $", {answer.Error}"
-                : answer is null ? ", not the JSON of OAuth" : "";
-            throw new LinkException(
-                $"{name} gave no token (status {(int)response.StatusCode}{code}). "
-                + "Check the link's TokenUrl, User, password, TokenScope and TokenAudience.");
+            string code = response.TryGet("error") is ("invalid_request" or "invalid_client" or "invalid_scope" or "unauthorized_client"
+                or "access_denied") and var error ? $", {error}"
+                : response.Json is null ? ", not the JSON of OAuth" : "";
+            return $"gave no token (status {(int)answer.StatusCode}{code}). Check the link's TokenUrl, User, password, TokenScope and TokenAudience.";
         }
-        catch (HttpRequestException e)
+        return response.Exception switch
         {
-            string cause = e.HttpRequestError switch
-            {
-                HttpRequestError.SecureConnectionError => "it does not speak TLS, or its certificate is not trusted (TlsAuthorityPath)",
-                HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError => SourceErrors.Quote(e.Message),
-                _ => "its response is broken, or has more than 64 KiB",
-            };
-            throw new LinkException($"{name} cannot be used: {cause}.");
-        }
-        catch (OperationCanceledException)
-        {
-            throw new LinkException($"{name} did not respond within {Durations.Format((long)link.Timeout.TotalMilliseconds)}.");
-        }
+            OperationCanceledException => $"did not respond within {Durations.Format((long)link.Timeout.TotalMilliseconds)}.",
+            HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError } =>
+                "cannot be used: it does not speak TLS, or its certificate is not trusted (TlsAuthorityPath).",
+            HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError } e =>
+                $"cannot be used: {SourceErrors.Quote(e.Message)}.",
+            _ => "cannot be used: its response is broken, or has more than 64 KiB.",
+        };
     }
 
     private static HttpClient Connect(SourceOptions link, Uri url)
     {
         TlsCredentials tls = link.TlsFiles.Read();
-        string login = $"{Uri.EscapeDataString(link.User)}:{Uri.EscapeDataString(link.ReadPassword())}";
         SocketsHttpHandler handler = new() { AllowAutoRedirect = false, UseProxy = !url.IsLoopback };
         handler.SslOptions.RemoteCertificateValidationCallback = (_, certificate, sent, errors) =>
             errors == SslPolicyErrors.None || (errors == SslPolicyErrors.RemoteCertificateChainErrors && IsFromOwnAuthority(certificate, sent, tls));
-        return new HttpClient(handler)
-        {
-            Timeout = link.Timeout,
-            MaxResponseContentBufferSize = ResponseBytesMax,
-            DefaultRequestHeaders =
-            {
-                { "Accept", "application/json" },
-                { "Authorization", $"Basic {Convert.ToBase64String(Encoding.ASCII.GetBytes(login))}" },
-            },
-        };
+        return new HttpClient(handler) { Timeout = link.Timeout, MaxResponseContentBufferSize = ResponseBytesMax };
     }
 
     // Brokers with a private authority often have a public identity provider, so both kinds of authority count.
@@ -93,19 +77,4 @@ internal static class TokenEndpoint
         using X509Chain chain = new() { ChainPolicy = policy };
         return chain.Build(leaf);
     }
-
-    private static Answer? Parse(Stream body)
-    {
-        try
-        {
-            return JsonSerializer.Deserialize<Answer>(body, JsonSerializerOptions.Web);
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
-
-    private sealed record Answer(
-        [property: JsonPropertyName("access_token")] string? Token, [property: JsonPropertyName("expires_in")] long? Seconds, string? Error);
 }

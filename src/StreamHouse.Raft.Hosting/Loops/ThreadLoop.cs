@@ -1,4 +1,4 @@
-using StreamHouse.Storage.Files.Systems;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Raft.Hosting.Loops;
 

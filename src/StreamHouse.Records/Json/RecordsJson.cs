@@ -19,7 +19,7 @@ internal static class RecordsJson
         }
         catch (JsonException e)
         {
-            throw new RecordJsonException($"The body is not valid JSON in line {JsonText.PlaceOf(e, json.Span).Line}: {JsonText.Explain(e)}");
+            throw new RecordJsonException($"The body is not valid JSON in line {JsonText.LineOf(e)}: {JsonText.Explain(e)}");
         }
         catch (InvalidOperationException)
         {

@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
-using System.Net;
+using System.Net.Http.Headers;
 using System.Text;
-using System.Text.Json;
+using StreamHouse.Client;
+using StreamHouse.Client.Administration;
 using StreamHouse.Registry.Catalogs;
 using StreamHouse.Rpc.Tls;
+using StreamHouse.Schemas.Model;
 
 namespace StreamHouse.Registry.Following;
 
@@ -11,13 +13,10 @@ namespace StreamHouse.Registry.Following;
 /// <param name="ReadLogin">Returns <c>user:password</c>, or null. It may throw <see cref="InvalidDataException"/>.</param>
 internal sealed record RestAddress(Uri Url, Func<string?> ReadLogin, TlsFiles Tls, TimeSpan Timeout);
 
-/// <summary>
-/// Reads one context of a registry by Confluent's protocol. It goes subject by subject, because other registries lack the route <c>/schemas</c> or
-/// cut its list. It follows no redirect, so the login reaches only the given host.
-/// </summary>
+/// <summary>Reads one context of a registry by Confluent's protocol.</summary>
 internal sealed class RestOrigin(RestAddress address, Func<string, bool> isChosen, long bytesMax) : ISchemaOrigin
 {
-    private const int RequestsAtOnce = 4, ResponseBytesMax = 32 << 20, BytesOfVersion = 200;
+    private const int BytesOfVersion = 200;
 
     private readonly string _url = address.Url.AbsoluteUri.TrimEnd('/');
     private ConcurrentDictionary<(string, int), Entry> _known = new();
@@ -30,18 +29,20 @@ internal sealed class RestOrigin(RestAddress address, Func<string, bool> isChose
         _bytes = 0;
         try
         {
-            using HttpClient http = Open();
-            JsonElement subjects = await GetAsync(http, "/subjects?deleted=true", ct) ?? throw new IOException($"{_url} has no route /subjects.");
+            // Each listing reads the files again, so a new password or certificate needs no restart.
+            using Reader source = new(address);
+            string[] subjects = await source.ListSubjectsAsync(ct) ?? throw new IOException($"{_url} has no route /subjects.");
 
             // Each context has ids of its own.
             bool namesContext = _url.Contains("/contexts/", StringComparison.Ordinal);
             await Parallel.ForEachAsync(
-                subjects.EnumerateArray().Select(TextOf).Where(s => (namesContext || SubjectNames.ContextOf(s) == ".") && isChosen(s)).Distinct(),
-                new ParallelOptions { MaxDegreeOfParallelism = RequestsAtOnce, CancellationToken = ct },
-                (subject, stop) => ReadSubjectAsync(http, subject, found, stop));
-            await ReadReferencesAsync(http, found, ct);
+                subjects.Where(s => (namesContext || SubjectNames.ContextOf(s) == ".") && isChosen(s)).Distinct(),
+                new ParallelOptions { MaxDegreeOfParallelism = ConfluentReader.RequestsAtOnce, CancellationToken = ct },
+                (subject, stop) => ReadSubjectAsync(source, subject, found, stop));
+            await ConfluentReader.FollowReferencesAsync(found.Values.Select(static entry => entry.Read), async (subject, number) =>
+                await ReadVersionAsync(source, subject, number, ct) is { } referenced ? Keep(found, referenced).Read : null);
         }
-        catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException or FormatException or RegistryException)
+        catch (RegistryException e)
         {
             throw new IOException($"{_url} does not answer as a schema registry does.", e);
         }
@@ -55,115 +56,60 @@ internal sealed class RestOrigin(RestAddress address, Func<string, bool> isChose
         return _listing = isSame ? _listing : new OriginListing([.. found.Values.Select(static entry => entry.Version)], 0);
     }
 
-    public Task<SchemaSource> ReadAsync(OriginVersion version, CancellationToken ct) =>
-        Task.FromResult(_known[(version.Subject, version.Number)].Schema);
-
-    private static string TextOf(JsonElement json) => json.GetString() ?? throw new FormatException();
-
-    private static JsonElement? Optional(JsonElement? json, string name) =>
-        json is { } owner && owner.TryGetProperty(name, out JsonElement found) && found.ValueKind != JsonValueKind.Null ? found : null;
-
-    // Each listing reads the files again, so a new password or certificate needs no restart.
-    private HttpClient Open()
+    public Task<SchemaSource> ReadAsync(OriginVersion version, CancellationToken ct)
     {
-        TlsCredentials tls = address.Tls.Read();
-        string? login = address.ReadLogin();
-        SocketsHttpHandler handler = new()
+        SchemaDefinition schema = _known[(version.Subject, version.Number)].Read.Definition;
+        SchemaFormat format = SettingNames.ParseFormat(schema.Type.ToString().ToUpperInvariant());
+        return Task.FromResult(new SchemaSource(format, schema.Text, [.. schema.References.Select(r => new SchemaLink(r.Name, r.Subject, r.Version))])
         {
-            AllowAutoRedirect = false, UseProxy = !address.Url.IsLoopback,
-            SslOptions = { ClientCertificateContext = tls.Own, CertificateChainPolicy = tls.CreatePolicy() },
-        };
-        return new HttpClient(handler)
-        {
-            Timeout = address.Timeout,
-            MaxResponseContentBufferSize = ResponseBytesMax,
-            DefaultRequestHeaders =
-            {
-                { "Accept", "application/vnd.schemaregistry.v1+json, application/json" },
-                { "Confluent-Accept-Unknown-Properties", "true" },
-                { "Authorization", login is null ? [] : (string[])[$"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(login))}"] },
-            },
-        };
+            Metadata = schema.Metadata, RuleSet = schema.RuleSet,
+        });
     }
 
-    private async ValueTask ReadSubjectAsync(HttpClient http, string subject, ConcurrentDictionary<(string, int), Entry> found, CancellationToken ct)
+    private static async Task<Entry?> ReadVersionAsync(Reader source, string subject, int number, CancellationToken ct) =>
+        await source.ReadVersionAsync(subject, number, named => SubjectNames.Within(SubjectNames.ContextOf(subject), named), ct) is { } read
+            ? new(new(subject, number, read.Id, read.Fingerprint == Guid.Empty ? null : read.Fingerprint, IsDeleted: false, Level: null), read)
+            : null;
+
+    private async ValueTask ReadSubjectAsync(Reader source, string subject, ConcurrentDictionary<(string, int), Entry> found, CancellationToken ct)
     {
-        // In this order, a version that is registered meanwhile does not count as deleted.
-        string name = Uri.EscapeDataString(subject);
-        HashSet<int> all = await NumbersAsync("?deleted=true"), live = await NumbersAsync("");
+        Dictionary<int, bool> deleted = await source.ListVersionsAsync(subject, ct);
         bool isUnchanged = false;
         string? level = null;
-        foreach ((int index, int number) in all.Union(live).OrderDescending().Index())
+        foreach ((int index, int number) in deleted.Keys.OrderDescending().Index())
         {
             Entry? known = _known.GetValueOrDefault((subject, number));
-            Entry entry = (isUnchanged ? known : null) ?? await ReadVersionAsync(http, subject, number, ct)
+            Entry entry = (isUnchanged ? known : null) ?? await ReadVersionAsync(source, subject, number, ct)
                 ?? throw new IOException($"{_url} lists a version {number}, but does not return it.");
 
             // A subject that was deleted for good uses its numbers again. Then its newest version has another id.
             isUnchanged |= known?.Version.Id == entry.Version.Id;
             if (index == 0)
             {
-                level = isUnchanged ? known!.Version.Level
-                    : Optional(await GetAsync(http, $"/config/{name}?defaultToGlobal=true", ct), "compatibilityLevel")?.GetString();
+                level = isUnchanged ? known!.Version.Level : await source.GetAsync(
+                    $"/config/{Uri.EscapeDataString(subject)}?defaultToGlobal=true",
+                    static json => ConfluentReader.Optional(json, "compatibilityLevel")?.GetString(), ct);
             }
-            Keep(found, entry with { Version = entry.Version with { IsDeleted = !live.Contains(number), Level = level } });
-        }
-
-        async Task<HashSet<int>> NumbersAsync(string query) =>
-            await GetAsync(http, $"/subjects/{name}/versions{query}", ct) is { } list ? [.. list.EnumerateArray().Select(n => n.GetInt32())] : [];
-    }
-
-    // The chosen subjects may refer to others.
-    private async Task ReadReferencesAsync(HttpClient http, ConcurrentDictionary<(string, int), Entry> found, CancellationToken ct)
-    {
-        HashSet<(string, int)> asked = [.. found.Keys];
-        for (Queue<Entry> open = new(found.Values); open.TryDequeue(out Entry? entry);)
-        {
-            foreach (SchemaLink link in entry.Schema.References.Where(link => asked.Add((link.Subject, link.Version))))
-            {
-                if (await ReadVersionAsync(http, link.Subject, link.Version, ct) is { } referenced)
-                {
-                    Keep(found, referenced);
-                    open.Enqueue(referenced);
-                }
-            }
+            Keep(found, entry with { Version = entry.Version with { IsDeleted = deleted[number], Level = level } });
         }
     }
 
-    private void Keep(ConcurrentDictionary<(string, int), Entry> found, Entry entry) =>
-        found[(entry.Version.Subject, entry.Version.Number)] = Interlocked.Add(ref _bytes, BytesOfVersion + entry.Schema.Text.Length) <= bytesMax
+    private Entry Keep(ConcurrentDictionary<(string, int), Entry> found, Entry entry) => found[(entry.Version.Subject, entry.Version.Number)] =
+        Interlocked.Add(ref _bytes, BytesOfVersion + entry.Read.Definition.Text.Length) <= bytesMax
             ? entry : throw new IOException($"{_url} has more schemas than Registry:BytesMax allows. Choose some with the link's setting Subjects.");
 
-    private async Task<Entry?> ReadVersionAsync(HttpClient http, string subject, int number, CancellationToken ct)
+    private sealed record Entry(OriginVersion Version, SchemaVersionInfo Read);
+
+    // Its errors quote nothing, because users who may not read the source see them.
+    private sealed class Reader(RestAddress address) : ConfluentReader(address.Url, LoginOf(address), address.Tls.Read(), address.Timeout)
     {
-        if (await GetAsync(http, $"/subjects/{Uri.EscapeDataString(subject)}/versions/{number}?deleted=true", ct) is not { } json)
-        {
-            return null;
-        }
-        SchemaSource schema = new(
-            SettingNames.ParseFormat(Optional(json, "schemaType")?.GetString() is { Length: > 0 } type ? type : "AVRO"),
-            TextOf(json.GetProperty("schema")), Optional(json, "references") is { } links ? [.. links.EnumerateArray().Select(LinkOf)] : [])
-        {
-            Metadata = Optional(json, "metadata")?.GetRawText(), RuleSet = Optional(json, "ruleSet")?.GetRawText(),
-        };
-        Guid? guid = Guid.TryParse(Optional(json, "guid")?.ToString(), out Guid named) ? named : null;
-        return new Entry(new OriginVersion(subject, number, json.GetProperty("id").GetInt32(), guid, IsDeleted: false, Level: null), schema);
+        protected override Exception Refusal(string path, HttpResponseMessage response, ReadOnlyMemory<byte> body) =>
+            new IOException($"{Address} responded with the status {(int)response.StatusCode}.");
 
-        SchemaLink LinkOf(JsonElement link) => new(
-            TextOf(link.GetProperty("name")), SubjectNames.Within(SubjectNames.ContextOf(subject), TextOf(link.GetProperty("subject"))),
-            link.GetProperty("version").GetInt32());
+        protected override Exception Unreadable(string path, Exception cause) =>
+            new IOException($"{Address} does not answer as a schema registry does.", cause);
+
+        private static AuthenticationHeaderValue? LoginOf(RestAddress address) =>
+            address.ReadLogin() is { } login ? new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(login))) : null;
     }
-
-    /// <returns>Null for the status 404.</returns>
-    private async Task<JsonElement?> GetAsync(HttpClient http, string path, CancellationToken ct)
-    {
-        // Otherwise a subject named ".." would change the route.
-        using HttpResponseMessage response =
-            await http.GetAsync(new Uri(_url + path, new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true }), ct);
-        return response.StatusCode == HttpStatusCode.NotFound ? null
-            : response.IsSuccessStatusCode ? JsonElement.Parse(await response.Content.ReadAsByteArrayAsync(ct))
-            : throw new IOException($"{_url} responded with the status {(int)response.StatusCode}.");
-    }
-
-    private sealed record Entry(OriginVersion Version, SchemaSource Schema);
 }

@@ -1,8 +1,9 @@
 using System.Text.RegularExpressions;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Registry.Catalogs;
 using StreamHouse.Registry.Parsing;
+using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Audit;
 using StreamHouse.Services.Security.Copying;
 
@@ -48,17 +49,17 @@ internal sealed class SchemaLinkFollower : IDisposable
     public bool IsActive => _isUsed && (_rest is not null || _isAnswered);
 
     /// <summary>Runs a pass if a topic follows the link.</summary>
-    public async Task FollowAsync(MirrorOverview overview, AuditLog audit, CancellationToken ct)
+    public async Task FollowAsync(MirrorsInfo overview, AuditLog audit, CancellationToken ct)
     {
-        List<(string Topic, MirrorState State)> topics =
+        List<(string Topic, MirroringState State)> topics =
         [
             .. overview.Mirrors.Where(m => IsOwn(m.Link)).Select(static m => (m.Source, m.State))
                 .Concat(overview.Regions.Where(r => IsOwn(r.Link)).Select(static r => (r.Topic, r.State)))
-                .Where(static t => t.Item2 != MirrorState.Paused).OrderBy(static t => t.Item2),
+                .Where(static t => t.Item2 != MirroringState.Paused).OrderBy(static t => t.Item2),
         ];
 
         // After a forced promotion, the records may still lack schemas. But the former source no longer decides on deletions.
-        (_isUsed, _followsDeletions) = (topics.Count > 0, topics.Exists(static t => t.State != MirrorState.Promoted));
+        (_isUsed, _followsDeletions) = (topics.Count > 0, topics.Exists(static t => t.State != MirroringState.Promoted));
         if (!_isUsed)
         {
             (_missing, _failure, _copied) = ([], null, null);

@@ -127,7 +127,7 @@ internal sealed class RestCall(HttpContext context, RegistryParts parts, string?
             throw new BadHttpRequestException(
                 e.Path switch
                 {
-                    null => $"The body is not JSON. {JsonText.Describe(e, body)}",
+                    null => $"The body is not JSON. {JsonText.Describe(e)}",
                     "$" => "The body must be a JSON object.",
                     _ => $"The field {AuditEvent.Shorten(e.Path, 100)} of the body has the wrong type.",
                 });

@@ -48,16 +48,16 @@ internal static class Replies
     private const byte Succeeded = 0;
     private const byte Failed = 1;
 
-    public static PooledBytes Of<T>(T value) => OfBytes(ClusterJson.Write(value));
+    public static RentedBytes Of<T>(T value) => OfBytes(ClusterJson.Write(value));
 
-    public static PooledBytes OfBytes(ReadOnlyMemory<byte> content) => PooledBytes.Join([content, (byte[])[Succeeded]]);
+    public static RentedBytes OfBytes(ReadOnlyMemory<byte> content) => RentedBytes.Join([content, (byte[])[Succeeded]]);
 
-    public static PooledBytes OfFailure(CallFailure failure) => PooledBytes.Join([ClusterJson.Write(failure), (byte[])[Failed]]);
+    public static RentedBytes OfFailure(CallFailure failure) => RentedBytes.Join([ClusterJson.Write(failure), (byte[])[Failed]]);
 
     /// <summary>Lets <paramref name="fill"/> write the content in place. It returns the used length.</summary>
-    public static async Task<PooledBytes> FillAsync(int bytesMax, Func<Memory<byte>, Task<int>> fill)
+    public static async Task<RentedBytes> FillAsync(int bytesMax, Func<Memory<byte>, Task<int>> fill)
     {
-        PooledBytes reply = new(bytesMax + 1);
+        RentedBytes reply = new(bytesMax + 1);
         try
         {
             reply.Length = await fill(reply.Memory[..bytesMax]) + 1;
@@ -72,7 +72,7 @@ internal static class Replies
     }
 
     /// <summary>Cuts a reply down to its content, or disposes it and throws its failure.</summary>
-    public static PooledBytes Open(PooledBytes reply)
+    public static RentedBytes Open(RentedBytes reply)
     {
         if (reply.Memory.Span is [.., Succeeded])
         {

@@ -33,7 +33,7 @@ internal sealed class NodeCalls(INodeLinks links, INodeService self, RosterBook 
     public async Task<TReply> AskAsync<TReply>(
         CallTarget to, string call, object head, IReadOnlyList<ReadOnlyMemory<byte>> body, TimeSpan limit, CancellationToken ct)
     {
-        using PooledBytes reply = await ExchangeAsync(to, call, [.. Encode(to, head, default), .. body], limit, ct);
+        using RentedBytes reply = await ExchangeAsync(to, call, [.. Encode(to, head, default), .. body], limit, ct);
         try
         {
             return ClusterJson.Read<TReply>(reply.Memory.Span);
@@ -46,13 +46,13 @@ internal sealed class NodeCalls(INodeLinks links, INodeService self, RosterBook 
 
     /// <summary>Returns the content of the reply, or throws its failure.</summary>
     /// <exception cref="NodeUnavailableException">No reply has arrived in time.</exception>
-    public Task<PooledBytes> SendAsync(CallTarget to, string call, object head, ReadOnlyMemory<byte> body, TimeSpan limit, CancellationToken ct) =>
+    public Task<RentedBytes> SendAsync(CallTarget to, string call, object head, ReadOnlyMemory<byte> body, TimeSpan limit, CancellationToken ct) =>
         ExchangeAsync(to, call, Encode(to, head, body), limit, ct);
 
     private ReadOnlyMemory<byte>[] Encode(CallTarget to, object head, ReadOnlyMemory<byte> body) =>
         new Envelope(book.Cluster, to.Id, ClusterJson.Write(head), body).Encode();
 
-    private async Task<PooledBytes> ExchangeAsync(CallTarget to, string call, ReadOnlyMemory<byte>[] request, TimeSpan limit, CancellationToken ct)
+    private async Task<RentedBytes> ExchangeAsync(CallTarget to, string call, ReadOnlyMemory<byte>[] request, TimeSpan limit, CancellationToken ct)
     {
         using CancellationTokenSource late = new(limit, clock);
         await using CancellationTokenRegistration cancelled = ct.UnsafeRegister(static s => ((CancellationTokenSource)s!).Cancel(), late);
@@ -76,9 +76,9 @@ internal sealed class NodeCalls(INodeLinks links, INodeService self, RosterBook 
     private static NodeUnavailableException Unreadable(CallTarget to, JsonException e) =>
         new($"The answer of {to.Address} is not that of a StreamHouse node: {e.Message}", e);
 
-    private async Task<PooledBytes> AnswerHereAsync(string call, ReadOnlyMemory<byte>[] request, CancellationToken ct)
+    private async Task<RentedBytes> AnswerHereAsync(string call, ReadOnlyMemory<byte>[] request, CancellationToken ct)
     {
-        using var joined = PooledBytes.Join(request);
+        using var joined = RentedBytes.Join(request);
         return await self.AnswerAsync(call, joined.Memory, ct);
     }
 }

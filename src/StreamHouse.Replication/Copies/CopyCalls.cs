@@ -54,13 +54,13 @@ internal sealed class CopyCalls(NodeCalls calls, ICopyStore rows, CopyHolder? ho
             range => calls.SendAsync(calls.Find(node), CallNames.ReadCopy, range, default, TimeFor(range.Bytes, ReadTimeout), ct));
 
     /// <summary>Reads from another server with as many calls as the length needs.</summary>
-    public static async Task<int> ReadInRangesAsync(string key, long position, Memory<byte> destination, Func<CopyRange, Task<PooledBytes>> call)
+    public static async Task<int> ReadInRangesAsync(string key, long position, Memory<byte> destination, Func<CopyRange, Task<RentedBytes>> call)
     {
         int done = 0;
         while (true)
         {
             CopyRange range = new(key, position + done, Math.Min(RangeBytesMax, destination.Length - done));
-            using PooledBytes reply = await call(range);
+            using RentedBytes reply = await call(range);
             reply.Memory.CopyTo(destination[done..]);
             done += reply.Length;
             if (reply.Length < range.Bytes || done == destination.Length)
@@ -79,7 +79,7 @@ internal sealed class CopyCalls(NodeCalls calls, ICopyStore rows, CopyHolder? ho
         calls.AskAsync<bool>(calls.Find(node), CallNames.FetchCopy, source.Key, TimeFor(source.Bytes, WriteTimeout), ct);
 
     /// <summary>Answers a call of another node. Null if it is not about copies.</summary>
-    public Task<PooledBytes>? Answer(string call, Envelope request, CancellationToken ct) => holder is null ? null : call switch
+    public Task<RentedBytes>? Answer(string call, Envelope request, CancellationToken ct) => holder is null ? null : call switch
     {
         CallNames.StoreCopy => AnswerStoreAsync(holder, request.Read<CopyRow>(), request.Body, ct),
         CallNames.BuildCopy => AnswerBuildAsync(holder, request.Read<CopyRecipe>(), request.Body, ct),
@@ -91,7 +91,7 @@ internal sealed class CopyCalls(NodeCalls calls, ICopyStore rows, CopyHolder? ho
 
     private static TimeSpan TimeFor(long bytes, TimeSpan least) => least + TimeSpan.FromSeconds(bytes >> 20);
 
-    private async Task<PooledBytes> AnswerStoreAsync(CopyHolder holder, CopyRow copy, ReadOnlyMemory<byte> content, CancellationToken ct)
+    private async Task<RentedBytes> AnswerStoreAsync(CopyHolder holder, CopyRow copy, ReadOnlyMemory<byte> content, CancellationToken ct)
     {
         Interlocked.Increment(ref _storingWhole);
         try
@@ -106,32 +106,32 @@ internal sealed class CopyCalls(NodeCalls calls, ICopyStore rows, CopyHolder? ho
         }
     }
 
-    private async Task<PooledBytes> AnswerBuildAsync(CopyHolder holder, CopyRecipe recipe, ReadOnlyMemory<byte> sent, CancellationToken ct) =>
+    private async Task<RentedBytes> AnswerBuildAsync(CopyHolder holder, CopyRecipe recipe, ReadOnlyMemory<byte> sent, CancellationToken ct) =>
         Replies.Of(await CopyRecipes.BuildAsync(recipe, sent, Tails, pieces => holder.StoreAsync(recipe.Copy, pieces, ct)));
 
-    public static Task<PooledBytes> AnswerReadAsync(IObjectStore files, CopyRange range, CancellationToken ct) =>
+    public static Task<RentedBytes> AnswerReadAsync(IObjectStore files, CopyRange range, CancellationToken ct) =>
         Replies.FillAsync(Math.Clamp(range.Bytes, 0, RangeBytesMax), reply => files.ReadAsync(range.Key, range.Position, reply, ct));
 
-    private static async Task<PooledBytes> AnswerCheckAsync(CopyHolder holder, string key, CancellationToken ct) =>
+    private static async Task<RentedBytes> AnswerCheckAsync(CopyHolder holder, string key, CancellationToken ct) =>
         Replies.Of(await holder.ReconcileAsync(key, ct) is { State: CopyState.Sound });
 
     private bool IsHere(int node) => holder is not null && node == book.Id;
 
-    private async Task<PooledBytes> AnswerFetchAsync(CopyHolder holder, string key, CancellationToken ct) =>
+    private async Task<RentedBytes> AnswerFetchAsync(CopyHolder holder, string key, CancellationToken ct) =>
         Replies.Of(await holder.RepairAsync(key, () => ReadSoundAsync(key, ct), ct));
 
     // Without the checksum, repair would spread a flipped bit.
-    private async Task<PooledBytes?> ReadSoundAsync(string key, CancellationToken ct)
+    private async Task<RentedBytes?> ReadSoundAsync(string key, CancellationToken ct)
     {
         IOException? fault = null;
         foreach (CopyRow source in Placement.OrderForReading(await rows.FindCopiesAsync(key, ct), book).Where(c => c.State == CopyState.Sound))
         {
-            PooledBytes? content = new(checked((int)source.Bytes));
+            RentedBytes? content = new(checked((int)source.Bytes));
             try
             {
                 if (await TryReadWholeAsync(source, content, ct))
                 {
-                    (PooledBytes sound, content) = (content, null);
+                    (RentedBytes sound, content) = (content, null);
                     return sound;
                 }
                 await CheckAsync(source, ct);
@@ -148,7 +148,7 @@ internal sealed class CopyCalls(NodeCalls calls, ICopyStore rows, CopyHolder? ho
         return fault is null ? null : throw fault;
     }
 
-    private async Task<bool> TryReadWholeAsync(CopyRow source, PooledBytes content, CancellationToken ct)
+    private async Task<bool> TryReadWholeAsync(CopyRow source, RentedBytes content, CancellationToken ct)
     {
         try
         {

@@ -17,7 +17,7 @@ internal sealed record CopyContent(IReadOnlyList<ReadOnlyMemory<byte>> Pieces, u
             tails.Retain();
             return new(tails, tails.ComputeChecksum(), tails.ListReplicated(), tails.Release);
         }
-        var joined = PooledBytes.Join(pieces);
+        var joined = RentedBytes.Join(pieces);
         return new([joined.Memory], Crc32C.Compute(joined.Memory.Span), [], joined.Dispose);
     }
 

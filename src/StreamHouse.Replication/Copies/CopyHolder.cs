@@ -54,10 +54,10 @@ internal sealed class CopyHolder(INodeFolder folder, ICopyStore rows, RosterBook
     /// <param name="key">The object.</param>
     /// <param name="fetch">Returns the verified content from another node. Null if the object is gone.</param>
     /// <param name="ct">Cancels the call.</param>
-    public async Task<bool> RepairAsync(string key, Func<Task<PooledBytes?>> fetch, CancellationToken ct)
+    public async Task<bool> RepairAsync(string key, Func<Task<RentedBytes?>> fetch, CancellationToken ct)
     {
         // The fetch runs outside the gate, because it may make other nodes check their copies of the key.
-        using PooledBytes? content = await fetch();
+        using RentedBytes? content = await fetch();
         return content is not null && await _gates.RunAsync(key, async () =>
         {
             if (!await TryPutAsync(key, [content.Memory], isOwn: false, ct))
@@ -190,7 +190,7 @@ internal sealed class CopyHolder(INodeFolder folder, ICopyStore rows, RosterBook
 
     private async Task<CopyRow?> MeasureAsync(string key, CancellationToken ct)
     {
-        using PooledBytes buffer = new(ReadBytes);
+        using RentedBytes buffer = new(ReadBytes);
         (uint checksum, long bytes) = (0, 0);
         try
         {

@@ -98,7 +98,7 @@ internal sealed class ReplicatedObjectStore(CopyWriter writer, CopyReader reader
 
     private async Task PutControlAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct)
     {
-        using var joined = PooledBytes.Join(content);
+        using var joined = RentedBytes.Join(content);
         if (!await TranslateAsync(rows.TryStoreControlAsync(key, joined.Memory.ToArray(), ct)))
         {
             throw new ObjectExistsException(key);

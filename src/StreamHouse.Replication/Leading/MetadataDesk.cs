@@ -21,13 +21,13 @@ internal sealed class MetadataDesk(ISqlExecutor sql, long term, TimeProvider clo
     private readonly object[] _readers = StoresOver(new ReadsOnly(sql));
 
     /// <summary>A read that its caller has given up does not begin. Otherwise the repetitions would queue behind it.</summary>
-    public async Task<PooledBytes> ReadAsync(Envelope request, CancellationToken ct)
+    public async Task<RentedBytes> ReadAsync(Envelope request, CancellationToken ct)
     {
         (MetadataMethod method, object?[] arguments) = MetadataMethod.ReadCall(request.Body.Span, ct);
         return Replies.OfBytes(await method.RunAsync(_readers, arguments));
     }
 
-    public async Task<PooledBytes> WriteAsync(Envelope request)
+    public async Task<RentedBytes> WriteAsync(Envelope request)
     {
         WriteHead head = request.Read<WriteHead>();
         List<Func<Task<byte[]>>> calls = WriteBatches.Split(request.Body).ConvertAll(item => Prepare(item.Json.Span));

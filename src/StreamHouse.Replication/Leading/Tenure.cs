@@ -64,7 +64,7 @@ internal sealed class Tenure
     public static bool Answers(string call) => call
         is CallNames.Read or CallNames.Write or CallNames.Report or CallNames.Enter or CallNames.List or CallNames.Leave or CallNames.Keep;
 
-    public async Task<PooledBytes> AnswerAsync(string call, Envelope request, CancellationToken ct) => call switch
+    public async Task<RentedBytes> AnswerAsync(string call, Envelope request, CancellationToken ct) => call switch
     {
         CallNames.Read => await _metadata.ReadAsync(request, ct),
         CallNames.Write => await _metadata.WriteAsync(request),
@@ -86,7 +86,7 @@ internal sealed class Tenure
         return news with { Kept = _parts.Book.Kept.Copy() };
     }
 
-    private async Task<PooledBytes> ChangeAsync<T>(Task<T> change, CancellationToken ct)
+    private async Task<RentedBytes> ChangeAsync<T>(Task<T> change, CancellationToken ct)
     {
         T result = await change;
         await _steward.PublishAsync(ct);

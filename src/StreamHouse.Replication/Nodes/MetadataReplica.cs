@@ -105,7 +105,7 @@ internal sealed class MetadataReplica : IAsyncDisposable
     public Task<GroupStatus> GetStatusAsync() => Group.GetStatusAsync(CancellationToken.None);
 
     /// <summary>Answers a call of another node. Null if it is not about the metadata's file.</summary>
-    public Task<PooledBytes>? Answer(string call, Envelope request) => call switch
+    public Task<RentedBytes>? Answer(string call, Envelope request) => call switch
     {
         CallNames.OpenImage => OpenImageAsync(request.Read<ImageRequest>()),
         CallNames.ReadImage => _images.ReadAsync(request.Read<ImagePiece>()),
@@ -209,7 +209,7 @@ internal sealed class MetadataReplica : IAsyncDisposable
         _tasks.Run("watch of the metadata file", WatchFileAsync);
     }
 
-    private async Task<PooledBytes> OpenImageAsync(ImageRequest request) => Replies.Of(await _images.OpenAsync(request));
+    private async Task<RentedBytes> OpenImageAsync(ImageRequest request) => Replies.Of(await _images.OpenAsync(request));
 
     private void OnLeadershipChanged(NodeId? leader, long term)
     {

@@ -119,7 +119,7 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
     /// <summary>See <see cref="Recovery"/>. Call it instead of <see cref="StartAsync"/>.</summary>
     public Task<RecoveryReport> RecoverAsync(CancellationToken ct) => new Recovery(_parts, _parts.Ports.Folder!).RunAsync(ct);
 
-    public async Task<PooledBytes> AnswerAsync(string call, ReadOnlyMemory<byte> request, CancellationToken ct)
+    public async Task<RentedBytes> AnswerAsync(string call, ReadOnlyMemory<byte> request, CancellationToken ct)
     {
         try
         {
@@ -181,7 +181,7 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
         }
     }
 
-    private async Task<PooledBytes> GreetAsync(NodeCard other)
+    private async Task<RentedBytes> GreetAsync(NodeCard other)
     {
         _book.Hear(other);
         bool isWitness = other.Id == 0 && _book is { HasEntered: true, Id: not 0 };
@@ -203,7 +203,7 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
         return Replies.Of(isWitness && _book.Record.Stage == FolderStage.Ready ? card with { Kept = _book.Kept.Copy(), Applied = applied } : card);
     }
 
-    private async Task<PooledBytes> AnswerAsLeaderAsync(MetadataReplica replica, string call, Envelope request, CancellationToken ct)
+    private async Task<RentedBytes> AnswerAsLeaderAsync(MetadataReplica replica, string call, Envelope request, CancellationToken ct)
     {
         if (replica.Tenure is null)
         {
@@ -213,7 +213,7 @@ internal sealed class ReplicatedNode : INodeService, IAsyncDisposable
         return await (replica.Tenure ?? throw NodeUnavailableException.NotLeader()).AnswerAsync(call, request, ct);
     }
 
-    private Task<PooledBytes> Dispatch(string call, Envelope request, CancellationToken ct)
+    private Task<RentedBytes> Dispatch(string call, Envelope request, CancellationToken ct)
     {
         if (request.Cluster != _book.Cluster || request.To != _book.Id || _replica is not { } replica || _parts.Tasks.Stopping.IsCancellationRequested)
         {

@@ -30,7 +30,7 @@ internal sealed class FleetDisks(INodeLinks links, Func<IEnumerable<(ReplicaHold
 
     public async Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct)
     {
-        using var joined = PooledBytes.Join(content);
+        using var joined = RentedBytes.Join(content);
         CopyRow copy = new(key, 0, 0, Crc32C.Compute(joined.Memory.Span), joined.Length);
         (ReplicaHolder Holder, bool IsLive)[] holders = Order(key);
         int copies = Math.Max(CopiesMin, FindFactor());
@@ -109,7 +109,7 @@ internal sealed class FleetDisks(INodeLinks links, Func<IEnumerable<(ReplicaHold
         }
     }
 
-    private async Task<PooledBytes> CallAsync(ReplicaHolder holder, string call, object head, ReadOnlyMemory<byte> body, CancellationToken ct)
+    private async Task<RentedBytes> CallAsync(ReplicaHolder holder, string call, object head, ReadOnlyMemory<byte> body, CancellationToken ct)
     {
         using ProgressLimit limit = new(CallTime + TimeSpan.FromSeconds(body.Length >> 20), clock, next: null, ct);
         try

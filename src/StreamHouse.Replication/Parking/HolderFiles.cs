@@ -12,7 +12,7 @@ namespace StreamHouse.Replication.Parking;
 /// <param name="hasRoomFor">Whether the disk has this many bytes above its reserve.</param>
 internal sealed class HolderFiles(IObjectStore files, Func<long, bool> hasRoomFor) : INodeService
 {
-    public async Task<PooledBytes> AnswerAsync(string call, ReadOnlyMemory<byte> request, CancellationToken ct)
+    public async Task<RentedBytes> AnswerAsync(string call, ReadOnlyMemory<byte> request, CancellationToken ct)
     {
         try
         {

@@ -64,7 +64,7 @@ internal sealed class Unparking(Guid cluster, IObjectStore files, IObjectStore d
 
     private async Task<bool> TryUploadAsync(StoredObject file, ProgressLimit limit)
     {
-        using PooledBytes content = new(checked((int)file.Bytes));
+        using RentedBytes content = new(checked((int)file.Bytes));
         try
         {
             content.Length = await files.ReadAsync(file.Key, 0, content.Memory, limit.Token);

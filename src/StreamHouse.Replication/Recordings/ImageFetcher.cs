@@ -77,7 +77,7 @@ internal sealed class ImageFetcher
             using IMetadataImage image = _tables.File.CreateImage();
             while (image.Bytes < offer.Bytes)
             {
-                using PooledBytes piece = await _calls.SendAsync(
+                using RentedBytes piece = await _calls.SendAsync(
                     leader, CallNames.ReadImage, new ImagePiece(_self, offer, image.Bytes), default, CallTimeout, ct);
                 image.Append(Checked(piece.Memory.Span));
             }

@@ -78,7 +78,7 @@ internal sealed class ImageServer : IDisposable
         return making.Value;
     }
 
-    public Task<PooledBytes> ReadAsync(ImagePiece piece) => Replies.FillAsync(PieceBytes + sizeof(uint), reply =>
+    public Task<RentedBytes> ReadAsync(ImagePiece piece) => Replies.FillAsync(PieceBytes + sizeof(uint), reply =>
     {
         lock (_lock)
         {

@@ -1,8 +1,8 @@
 using StreamHouse.Broker.Async;
 using StreamHouse.Contracts.Diagnostics;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Raft.Hosting.Groups;
 using StreamHouse.Storage.Metadata;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Replication.Recordings;
 
@@ -74,7 +74,7 @@ internal sealed class RaftSqlExecutor : ISqlExecutor
 
     private async Task RunAsync(CancellationToken ct)
     {
-        Relay.Join();
+        CurrentWork.JoinChain();
         await using CancellationTokenRegistration stop = ct.Register(_wake.Set);
         try
         {
@@ -130,7 +130,7 @@ internal sealed class RaftSqlExecutor : ISqlExecutor
     /// <summary>Returns false if the leadership is over.</summary>
     private async Task<bool> TryWriteBatchAsync(CancellationToken ct)
     {
-        await Relay.BeginAnewAsync();
+        await CurrentWork.BeginChainAsync();
         List<(SqlWork Work, Exception? Refusal)> batch = [];
         Recording? recording;
         try

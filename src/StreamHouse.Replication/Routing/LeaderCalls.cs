@@ -23,7 +23,7 @@ internal sealed class LeaderCalls(NodeCalls calls, LeaderFinder finder, TimeProv
     /// <summary>Sends JSON, and returns the JSON of the reply.</summary>
     public async Task<TReply> AskAsync<TReply>(LeaderCall call, object head, CancellationToken ct)
     {
-        using PooledBytes reply = await SendAsync(call, _ => head, default, ct);
+        using RentedBytes reply = await SendAsync(call, _ => head, default, ct);
         return ClusterJson.Read<TReply>(reply.Memory.Span);
     }
 
@@ -32,7 +32,7 @@ internal sealed class LeaderCalls(NodeCalls calls, LeaderFinder finder, TimeProv
     /// <param name="body">The body.</param>
     /// <param name="ct">Ends the wait. The call may still take effect.</param>
     /// <exception cref="MetadataUnavailableException">No leader has answered. The outcome is unknown.</exception>
-    public async Task<PooledBytes> SendAsync(LeaderCall call, Func<KnownLeader, object> head, ReadOnlyMemory<byte> body, CancellationToken ct)
+    public async Task<RentedBytes> SendAsync(LeaderCall call, Func<KnownLeader, object> head, ReadOnlyMemory<byte> body, CancellationToken ct)
     {
         long began = clock.GetTimestamp();
         while (true)

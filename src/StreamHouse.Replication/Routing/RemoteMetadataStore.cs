@@ -73,7 +73,7 @@ internal class RemoteMetadataStore : DispatchProxy
 
     private async Task<object?> ReadAsync(MetadataMethod method, ReadOnlyMemory<byte> call, CancellationToken ct)
     {
-        using PooledBytes reply = await _leader.SendAsync(Read, static _ => "", call, ct);
+        using RentedBytes reply = await _leader.SendAsync(Read, static _ => "", call, ct);
         return method.ReadResult(reply.Memory.Span);
     }
 

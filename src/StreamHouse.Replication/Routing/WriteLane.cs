@@ -1,9 +1,9 @@
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Metadata;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Replication.Calls;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Replication.Rosters;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Replication.Routing;
 
@@ -54,7 +54,7 @@ internal sealed class WriteLane
 
     private async Task RunAsync(CancellationToken ct)
     {
-        Relay.Join();
+        CurrentWork.JoinChain();
         await using CancellationTokenRegistration stop = ct.Register(_wake.Set);
         while (true)
         {
@@ -101,7 +101,7 @@ internal sealed class WriteLane
             while (batch.Count > 0)
             {
                 KnownLeader? asked = null;
-                using PooledBytes reply = await _leader.SendAsync(
+                using RentedBytes reply = await _leader.SendAsync(
                     Call, leader => HeadFor(asked = leader), WriteBatches.Join(batch.Select(write => (write.Call, false))), ct);
                 bool mayRepeat = _clock.GetElapsedTime(began) < LeaderFinder.Patience;
                 batch = [.. batch.Zip(WriteBatches.Split(reply.Memory)).Where(pair => !TryComplete(pair.First, pair.Second, mayRepeat)).Select(p => p.First)];

@@ -30,7 +30,7 @@ internal static class AvroJson
         }
         catch (JsonException e)
         {
-            throw new InvalidDataException($"The text is not JSON. {JsonText.Describe(e, text)}", e);
+            throw new InvalidDataException($"The text is not JSON. {JsonText.Describe(e)}", e);
         }
         catch (InvalidOperationException e)
         {

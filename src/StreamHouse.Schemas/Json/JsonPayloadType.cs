@@ -64,7 +64,8 @@ internal sealed class JsonPayloadType(SchemaNode root, string? title) : PayloadT
         }
         catch (JsonException e)
         {
-            fault = new("$", $"The payload is not JSON. {PlainText.JsonText.Describe(e, payload.Span)}");
+            // A reason that quotes the payload could reveal a masked value.
+            fault = new("$", $"The payload is not JSON. {(e.Message.StartsWith('\'') ? PlainText.JsonText.PlaceOf(e) : PlainText.JsonText.Describe(e))}");
             return null;
         }
     }

@@ -54,7 +54,7 @@ internal sealed class JsonSchemaDocument : ParsedSchema
         catch (Exception e) when (e is JsonException or InvalidOperationException or EncoderFallbackException)
         {
             string problem = e is JsonException syntax
-                ? PlainText.JsonText.Describe(syntax, Encoding.UTF8.GetBytes(text)) : "A string is not valid Unicode.";
+                ? PlainText.JsonText.Describe(syntax) : "A string is not valid Unicode.";
             throw new InvalidDataException($"The JSON schema is not valid JSON. {problem}", e);
         }
 

@@ -24,7 +24,7 @@ internal sealed class PayloadEncoder
         }
         catch (JsonException e)
         {
-            throw encoder.Error($"It is not JSON. {JsonText.Describe(e, json.Span)}");
+            throw encoder.Error($"It is not JSON. {JsonText.Describe(e)}");
         }
         catch (InvalidOperationException)
         {

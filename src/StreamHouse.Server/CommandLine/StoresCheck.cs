@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker;
-using StreamHouse.Hosting.Clusters;
 using StreamHouse.Hosting.Peers;
 using StreamHouse.Hosting.Settings;
 using StreamHouse.Hosting.Stores;

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using StreamHouse.Contracts;
+using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Audit;
 
 namespace StreamHouse.Services.Auditing;
@@ -13,7 +14,7 @@ internal sealed record AuditSearch(string? User, string? Action, string? Outcome
     private const int LimitMax = 500;
     private const string Changes = "changes";
 
-    private static readonly string[] Actions = [Changes, .. Enum.GetNames<AuditAction>().Select(JsonNamingPolicy.SnakeCaseLower.ConvertName)];
+    private static readonly string[] Actions = [Changes, .. AuditAction.Names];
     private static readonly string[] Outcomes = [.. Enum.GetNames<AuditOutcome>().Select(JsonNamingPolicy.SnakeCaseLower.ConvertName)];
 
     /// <summary>Refuses a typo. Otherwise an empty list would suggest that nothing has happened.</summary>

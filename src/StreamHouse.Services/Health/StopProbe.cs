@@ -1,3 +1,4 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Services.Logs;
@@ -36,7 +37,7 @@ internal sealed class StopProbe
         using CancellationTokenSource timeout = new(Timeout, clock);
         try
         {
-            NodeVerdict verdict = (await cluster.CheckNodesAsync(nodes, name, timeout.Token))[0];
+            NodeCheck verdict = (await cluster.CheckNodesAsync(nodes, name, timeout.Token))[0];
             return verdict.MayStop ? null : string.Join(' ', verdict.Obstacles.Where(o => o.BlocksStop).Select(o => o.Detail));
         }
         catch (BrokerException e)

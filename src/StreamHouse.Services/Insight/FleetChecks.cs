@@ -1,7 +1,9 @@
 using System.Globalization;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Insight;
+using NodeState = StreamHouse.Contracts.Cluster.NodeState;
 
 namespace StreamHouse.Services.Insight;
 

@@ -1,3 +1,4 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
@@ -6,6 +7,7 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Services.Health;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Rights;
+using TimelineEvent = StreamHouse.Contracts.Cluster.TimelineEvent;
 
 namespace StreamHouse.Services.Insight;
 
@@ -32,8 +34,8 @@ internal sealed class FleetInsight
     private readonly TimeProvider _clock;
     private readonly Reused<FleetSnapshot> _snapshot;
     private readonly Reused<HealthReport> _health;
-    private readonly Reused<DailyCost?> _cost;
-    private volatile DailyCost? _lastCost;
+    private readonly Reused<DailyCostInfo?> _cost;
+    private volatile DailyCostInfo? _lastCost;
 
     /// <param name="broker">This server.</param>
     /// <param name="probe">Checks its stores.</param>
@@ -117,14 +119,14 @@ internal sealed class FleetInsight
 
     private Task<FleetSnapshot> ReadAsync(CancellationToken ct) => _snapshot.ReadAsync().WaitAsync(ct);
 
-    private async Task<DailyCost?> MeasureCostAsync()
+    private async Task<DailyCostInfo?> MeasureCostAsync()
     {
         try
         {
-            CostReport report = await _broker.Server.MeasureCostAsync(CostReport.HoursDefault, CancellationToken.None);
-            return _lastCost = new DailyCost(report.Currency, Daily(m => m.Puts), Daily(m => m.Gets), Daily(m => m.Storage), Daily(m => m.CrossZone));
+            CostInfo report = await _broker.Server.MeasureCostAsync(IServerInfo.CostHoursDefault, CancellationToken.None);
+            return _lastCost = new DailyCostInfo(report.Currency, Daily(m => m.Puts), Daily(m => m.Gets), Daily(m => m.Storage), Daily(m => m.CrossZone));
 
-            double Daily(Func<MonthlyCost, double> part) => report.Topics.Sum(t => part(t.Monthly)) / DaysPerMonth;
+            double Daily(Func<MonthlyCostInfo, double> part) => report.Topics.Sum(t => part(t.Monthly)) / DaysPerMonth;
         }
         catch (BrokerException)
         {

@@ -1,14 +1,15 @@
-using StreamHouse.Contracts.Cluster;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Insight;
 using StreamHouse.Contracts.Partitions;
+using LaggingGroup = StreamHouse.Contracts.Insight.LaggingGroup;
 
 namespace StreamHouse.Services.Insight;
 
 /// <summary>The state and the last minutes of a fleet.</summary>
 /// <param name="ClusterVersion">Changes when a server, a topic or a lease changes.</param>
 internal sealed record Overview(
-    FleetHealth Health, ActivityPoint Now, IReadOnlyList<ServerOverview> Servers, IReadOnlyList<LaggingGroup> LaggingGroups, DailyCost? CostPerDay,
+    FleetHealth Health, ActivityPoint Now, IReadOnlyList<ServerOverview> Servers, IReadOnlyList<LaggingGroup> LaggingGroups, DailyCostInfo? CostPerDay,
     int Topics, int Partitions, int OfflinePartitions, int MovingPartitions, long ClusterVersion, IReadOnlyList<ActivityPoint> History);
 
 /// <summary>The traffic, the latency of appends and the lag of all groups at one time.</summary>
@@ -19,21 +20,12 @@ internal sealed record ServerOverview(
     string Agent, string Role, AgentState State, string Zone, string AgentGroup, string Version, bool IsAlone, int Partitions, int GroupShards,
     Traffic? PerSecond, string? Fault);
 
-/// <summary>What one day costs at the rate of the last 24 hours.</summary>
-internal sealed record DailyCost(string Currency, double Puts, double Gets, double Storage, double CrossZone)
-{
-    public double Total => Puts + Gets + Storage + CrossZone;
-}
-
 /// <summary>The health of all servers together.</summary>
 internal sealed record FleetHealth(HealthState State, IReadOnlyList<FleetCheck> Checks)
 {
     /// <summary>Work that is left to the operator, such as paused retention. It does not change the state.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
 }
-
-/// <summary>One check. <c>Error</c> is null if it passes, and <c>Agents</c> names the servers on which it fails.</summary>
-internal sealed record FleetCheck(string Name, string? Error, IReadOnlyList<string> Agents);
 
 /// <summary>The topics that have traffic, the busiest first.</summary>
 internal sealed record TopicRates(IReadOnlyList<TopicRate> Topics);

@@ -1,8 +1,8 @@
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Rights;
 
@@ -63,11 +63,11 @@ internal sealed class GroupBrowser(IBroker broker, Caller caller)
     }
 
     /// <summary>Returns a page of the members, in the order they joined.</summary>
-    public IReadOnlyList<MemberRow> ListMembers(GroupDescription found, Page page) =>
+    public IReadOnlyList<Client.MemberSummary> ListMembers(GroupDescription found, Page page) =>
     [
         .. from member in page.Cut(found.Members)
-           let owned = OwnedBy(member, found).Select(p => new NamedPartition(p.Topic.Name, p.Number)).ToList()
-           select new MemberRow(
+           let owned = OwnedBy(member, found).Select(p => new Client.TopicPartition(p.Topic.Name, p.Number)).ToList()
+           select new Client.MemberSummary(
                member.MemberId, member.InstanceId, member.ClientId, member.ClientHost, owned.Count,
                [.. owned.OrderBy(p => p.Topic, StringComparer.Ordinal).ThenBy(p => p.Partition).Take(MemberPartitionsMax)]),
     ];

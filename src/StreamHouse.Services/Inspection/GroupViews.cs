@@ -1,4 +1,3 @@
-using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
 
 namespace StreamHouse.Services.Inspection;
@@ -47,13 +46,3 @@ internal sealed record PartitionLag(string Topic, int Partition, long? Committed
     /// <summary>The lag at each time of the group's history, if requested. -1 where the server did not keep it.</summary>
     public IReadOnlyList<long>? History { get; init; }
 }
-
-/// <summary>A member of a group.</summary>
-/// <param name="MemberId">The member id.</param>
-/// <param name="InstanceId">The static member's <c>group.instance.id</c>, or null.</param>
-/// <param name="ClientId">The client id.</param>
-/// <param name="ClientHost">The client's IP address.</param>
-/// <param name="PartitionCount">The number of its partitions.</param>
-/// <param name="Partitions">The first 100 of them.</param>
-internal sealed record MemberRow(
-    string MemberId, string? InstanceId, string ClientId, string ClientHost, int PartitionCount, IReadOnlyList<NamedPartition> Partitions);

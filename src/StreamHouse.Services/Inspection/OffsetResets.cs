@@ -1,5 +1,4 @@
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
@@ -38,7 +37,7 @@ internal sealed class OffsetResets(IBroker broker, Caller caller)
         }
         await DemandAsync(RightTo.PreviewResetOfTopic, scopes.Select(s => s.Topic));
         Dictionary<TopicPartition, long> committed = await new GroupBrowser(broker, caller).ReadCommittedAsync(group, ct);
-        Dictionary<TopicPartition, NamedPartition> selected = Select(scopes.Count > 0 ? scopes : TopicsOf(committed.Keys));
+        Dictionary<TopicPartition, Client.TopicPartition> selected = Select(scopes.Count > 0 ? scopes : TopicsOf(committed.Keys));
         ILookup<bool, TopicPartition> canMove = selected.OrderBy(p => p.Value.Topic, StringComparer.Ordinal).ThenBy(p => p.Value.Partition)
             .ToLookup(p => target != ResetTarget.Shift || committed.ContainsKey(p.Key), p => p.Key);
         List<OffsetMove> moves = [];
@@ -92,9 +91,9 @@ internal sealed class OffsetResets(IBroker broker, Caller caller)
         partitions.Select(p => p.Topic).Distinct().Select(broker.Topics.Find).OfType<TopicDescription>()
             .Select(t => new ResetScope { Topic = t.Name });
 
-    private Dictionary<TopicPartition, NamedPartition> Select(IEnumerable<ResetScope> scopes)
+    private Dictionary<TopicPartition, Client.TopicPartition> Select(IEnumerable<ResetScope> scopes)
     {
-        Dictionary<TopicPartition, NamedPartition> selected = [];
+        Dictionary<TopicPartition, Client.TopicPartition> selected = [];
 
         // Repeated partitions count too. Otherwise a small request could name a large topic any number of times.
         int named = 0;
@@ -104,7 +103,7 @@ internal sealed class OffsetResets(IBroker broker, Caller caller)
             foreach (int number in scope.Partitions is { Count: > 0 } some ? some : Enumerable.Range(0, topic.Partitions))
             {
                 selected[Require(topic, number)] = ++named <= PartitionsMax
-                    ? new NamedPartition(topic.Name, number)
+                    ? new Client.TopicPartition(topic.Name, number)
                     : throw Invalid($"A reset can move at most {PartitionsMax} partitions. Select fewer topics or partitions.");
             }
         }

@@ -1,7 +1,9 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Services.Replicas;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Services.Inspection;
 
@@ -13,25 +15,25 @@ internal static class ReplicaBrowser
         broker.Cluster.View?.ReplicasOf(new TopicPartition(topic.Id, 0))?.Factor;
 
     /// <summary>Lists the partitions that this server leads. Reads memory only.</summary>
-    public static IEnumerable<ReplicatedPartition> ListLed(IBroker broker) =>
+    public static IEnumerable<PartitionWithReplicas> ListLed(IBroker broker) =>
         from led in broker.Cluster.Replicas?.DescribeLed().AsEnumerable() ?? []
         let topic = broker.Topics.Find(led.Key.Topic)
         where topic is not null
-        select new ReplicatedPartition(topic, led.Key.Partition, led.Value);
+        select new PartitionWithReplicas(topic, led.Key.Partition, led.Value);
 
     /// <summary>Returns a page of partitions. Only the leaders of that page are asked for the lags.</summary>
     public static async Task<ReplicaPage> ListAsync(IBroker broker, ReplicaScope scope, ReplicaFilter filter, Page page, CancellationToken ct)
     {
         // A client that has just started a move must see it.
         IClusterView? view = await broker.Cluster.ReadAsync(isFresh: true);
-        ReplicatedPartition[] all =
+        PartitionWithReplicas[] all =
         [
             .. from found in scope.Expand(broker)
                let replicas = view?.ReplicasOf(found.Id)
                where replicas is not null
-               select new ReplicatedPartition(found.Topic, found.Id.Partition, replicas),
+               select new PartitionWithReplicas(found.Topic, found.Id.Partition, replicas),
         ];
-        ReplicatedPartition[] rows = [.. page.Cut(all.Where(p => p.Matches(filter)))];
+        PartitionWithReplicas[] rows = [.. page.Cut(all.Where(p => p.Matches(filter)))];
         if (rows.Length > 0 && broker.Cluster.Replicas is { } admin)
         {
             IReadOnlyDictionary<TopicPartition, PartitionReplicas> asked = await admin.DescribeAsync([.. rows.Select(p => p.Id)], ct);
@@ -39,7 +41,7 @@ internal static class ReplicaBrowser
         }
         ReplicaCounts counts = new(all.Length, Count(ReplicaFilter.UnderReplicated), Count(ReplicaFilter.Migrating), Count(ReplicaFilter.Offline));
         string[] agents = [.. view?.Holders.Where(h => h.State == HolderState.Active).Select(h => h.AgentId) ?? []];
-        return new ReplicaPage(rows, Count(filter), counts, agents);
+        return new ReplicaPage([.. rows.Select(p => p.Show())], Count(filter), counts, agents);
 
         int Count(ReplicaFilter only) => all.Count(p => p.Matches(only));
     }

@@ -1,5 +1,3 @@
-using StreamHouse.Contracts.Cluster;
-
 namespace StreamHouse.Services.Inspection;
 
 /// <summary>Where a reset moves offsets. The numbers are those of gRPC.</summary>
@@ -31,7 +29,7 @@ internal sealed record ResetScope
 /// <param name="Unchanged">The selected partitions that have no committed offset to shift.</param>
 /// <param name="ReadAgain">The sum over the moves.</param>
 /// <param name="Skipped">The sum over the moves.</param>
-internal sealed record ResetPlan(IReadOnlyList<OffsetMove> Moves, IReadOnlyList<NamedPartition> Unchanged, long ReadAgain, long Skipped);
+internal sealed record ResetPlan(IReadOnlyList<OffsetMove> Moves, IReadOnlyList<Client.TopicPartition> Unchanged, long ReadAgain, long Skipped);
 
 /// <summary>The change of one committed offset. A request needs only <c>topic</c>, <c>partition</c>, <c>from</c> and <c>to</c>.</summary>
 internal sealed record OffsetMove

@@ -1,3 +1,4 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Insight;
@@ -6,6 +7,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Services.Insight;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Rights;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Services.Inspection;
 
@@ -21,14 +23,14 @@ internal sealed class TopicBrowser(IBroker broker, TimeProvider clock, FleetInsi
     private readonly TopicSizes _sizes = new(broker, clock);
 
     /// <summary>Lists all settings of a topic, by name.</summary>
-    public static IReadOnlyList<SettingRow> ListSettings(TopicDescription topic)
+    public static IReadOnlyList<TopicSettingInfo> ListSettings(TopicDescription topic)
     {
         IReadOnlyList<string> unused = TopicSettings.UnusedIn(topic);
         return
         [
-            .. TopicSettings.All.Select(s => new SettingRow(
+            .. TopicSettings.All.Select(s => new TopicSettingInfo(
                 s.Name, topic.Config[s.Name], topic.Config.DefaultOf(s.Name), topic.Config.Overrides.ContainsKey(s.Name),
-                !unused.Contains(s.Name), s.Description, s.Accepted, ChoicesOf(s))),
+                !unused.Contains(s.Name), s.Description, s.Accepted) { Choices = ChoicesOf(s) }),
         ];
     }
 
@@ -92,7 +94,7 @@ internal sealed class TopicBrowser(IBroker broker, TimeProvider clock, FleetInsi
     /// <param name="from">Leaves out the slices that end at or below this offset.</param>
     /// <param name="slices">The most slices of each partition. Null means <see cref="MappedSlicesMax"/>.</param>
     /// <param name="ct">Cancels the call.</param>
-    public async Task<ObjectMap> MapObjectsAsync(TopicDescription topic, Page page, long from, int? slices, CancellationToken ct)
+    public async Task<ObjectMapInfo> MapObjectsAsync(TopicDescription topic, Page page, long from, int? slices, CancellationToken ct)
     {
         if (from < 0 || slices is < 1 or > MappedSlicesMax)
         {
@@ -107,17 +109,17 @@ internal sealed class TopicBrowser(IBroker broker, TimeProvider clock, FleetInsi
             // Slices that were committed after the offsets were read would lie beyond the end.
             lanes.Add((log, [.. rows.Where(row => row.BaseOffset < log.TieredEndOffset)]));
         }
-        List<MappedObject> objects =
+        List<ObjectMapObject> objects =
         [
             .. lanes.SelectMany(lane => lane.Rows).GroupBy(row => row.Key)
-                .Select(rows => new MappedObject(rows.Key, rows.First().ObjectBytes, rows.Max(row => row.CommittedAt))).OrderBy(o => o.CommittedAt),
+                .Select(rows => new ObjectMapObject(rows.Key, rows.First().ObjectBytes, rows.Max(row => row.CommittedAt))).OrderBy(o => o.CommittedAt),
         ];
         Dictionary<string, int> indexes = objects.Index().ToDictionary(o => o.Item.Key, o => o.Index);
-        return new ObjectMap(
+        return new ObjectMapInfo(
             topic.Partitions,
-            lanes.ConvertAll(lane => new MappedPartition(
+            lanes.ConvertAll(lane => new ObjectMapLane(
                 lane.Log.Partition.Partition, lane.Log.LogStartOffset, lane.Log.TieredEndOffset, lane.Log.HighWatermark,
-                [.. lane.Rows.Select(row => new MappedSlice(row.BaseOffset, row.EndOffset, row.Length, indexes[row.Key]))])),
+                [.. lane.Rows.Select(row => new ObjectMapSlice(row.BaseOffset, row.EndOffset, row.Length, indexes[row.Key]))])),
             objects);
     }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Services.Replicas;
 
@@ -8,7 +9,7 @@ namespace StreamHouse.Services.Metrics;
 internal static class ReplicaMetrics
 {
     /// <summary>Registers the metrics. At most <paramref name="seriesMax"/> replicas have a series of their own.</summary>
-    public static void Observe(Meter meter, Func<IEnumerable<ReplicatedPartition>> led, int seriesMax)
+    public static void Observe(Meter meter, Func<IEnumerable<PartitionWithReplicas>> led, int seriesMax)
     {
         Gauge("partitions.migrating", CountByStep, "Led quorum partitions whose replicas move, by step.");
         Gauge(
@@ -20,20 +21,20 @@ internal static class ReplicaMetrics
         Gauge("replica.lag", all => WorstLags(all, seriesMax), "Committed records that a replica of a led partition has not synced.");
         Gauge("replicas", CountByAgent, "Replicas of the led partitions, by their agent, zone, role and whether they are in sync.");
 
-        void Gauge(string name, Func<ReplicatedPartition[], IEnumerable<Measurement<long>>> read, string help) =>
+        void Gauge(string name, Func<PartitionWithReplicas[], IEnumerable<Measurement<long>>> read, string help) =>
             meter.CreateObservableGauge($"streamhouse.{name}", () => read([.. led()]), unit: null, help);
     }
 
-    private static IEnumerable<Measurement<long>> CountByStep(ReplicatedPartition[] all) =>
+    private static IEnumerable<Measurement<long>> CountByStep(PartitionWithReplicas[] all) =>
         from step in Enum.GetValues<MoveStep>()
         where step != MoveStep.None
         select new Measurement<long>(all.Count(p => p.Replicas.Step == step), [new("step", step.ToString().ToLowerInvariant())]);
 
-    private static IEnumerable<Measurement<long>> CountByAgent(ReplicatedPartition[] all) =>
+    private static IEnumerable<Measurement<long>> CountByAgent(PartitionWithReplicas[] all) =>
         all.SelectMany(p => p.Replicas.Replicas).CountBy(Labels.Of).Select(same => new Measurement<long>(same.Value, same.Key.ToTags()));
 
     // Among the replicas in sync, the choice must not depend on the lag. Otherwise each scrape would start new series.
-    private static IEnumerable<Measurement<long>> WorstLags(ReplicatedPartition[] all, int seriesMax) => all
+    private static IEnumerable<Measurement<long>> WorstLags(PartitionWithReplicas[] all, int seriesMax) => all
         .SelectMany(p => p.Replicas.Replicas, (p, replica) => (Topic: p.Topic.Name, p.Partition, Replica: replica))
         .Where(r => r.Replica.LagRecords is not null)
         .OrderByDescending(r => r.Replica.IsInSync ? -1 : r.Replica.LagRecords).ThenBy(r => r.Topic, StringComparer.Ordinal).ThenBy(r => r.Partition)
@@ -41,7 +42,7 @@ internal static class ReplicaMetrics
         .Select(r => new Measurement<long>(
             r.Replica.LagRecords!.Value, [new("topic", r.Topic), new("partition", r.Partition), .. Labels.Of(r.Replica).ToTags()]));
 
-    private readonly record struct Labels(string Agent, string Zone, ReplicaRole Role, bool IsInSync)
+    private readonly record struct Labels(string Agent, string Zone, PartitionRole Role, bool IsInSync)
     {
         public static Labels Of(ReplicaInfo replica) => new(replica.Holder.AgentId, replica.Holder.Zone, replica.Role, replica.IsInSync);
 

@@ -1,32 +1,17 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Services.Replicas;
 
-/// <summary>The state of a quorum partition. gRPC has the same numbers.</summary>
-internal enum ReplicationState
-{
-    Active = 1,
-    Migrating,
-    Offline,
-}
-
-/// <summary>Selects the partitions that need a look. gRPC has the same numbers.</summary>
-internal enum ReplicaFilter
-{
-    All,
-    UnderReplicated,
-    Migrating,
-    Offline,
-}
-
 /// <summary>A quorum partition with its replicas.</summary>
-internal sealed record ReplicatedPartition(TopicDescription Topic, int Partition, PartitionReplicas Replicas)
+internal sealed record PartitionWithReplicas(TopicDescription Topic, int Partition, PartitionReplicas Replicas)
 {
     public TopicPartition Id => new(Topic.Id, Partition);
 
-    public string? Leader => Replicas.Replicas.FirstOrDefault(r => r.Role == ReplicaRole.Leader)?.Holder.AgentId;
+    public string? Leader => Replicas.Replicas.FirstOrDefault(r => r.Role == PartitionRole.Leader)?.Holder.AgentId;
 
     public ReplicationState State =>
         Leader is null ? ReplicationState.Offline : Replicas.Step == MoveStep.None ? ReplicationState.Active : ReplicationState.Migrating;
@@ -40,13 +25,16 @@ internal sealed record ReplicatedPartition(TopicDescription Topic, int Partition
         ReplicaFilter.Offline => Leader is null,
         _ => true,
     };
+
+    public ReplicatedPartition Show() => new(
+        new(Topic.Name, Partition), State, (MigrationStep)Replicas.Step, Leader, Replicas.IsUnderReplicated, [.. Replicas.Replicas.Select(Show)])
+    {
+        FormerAgents = Replicas.FormerAgents,
+    };
+
+    private static PartitionReplica Show(ReplicaInfo r) =>
+        new(r.Holder.AgentId, r.Holder.NodeId, r.Holder.Zone, r.Role, r.IsInSync, r.LagRecords, r.IsAdding, r.IsRemoving);
 }
 
-/// <summary>The partitions in a scope, and those that each filter selects.</summary>
-internal sealed record ReplicaCounts(int Partitions, int UnderReplicated, int Migrating, int Offline);
-
-/// <summary>A page of partitions, the number of all that match, and the agents that can take replicas.</summary>
-internal sealed record ReplicaPage(IReadOnlyList<ReplicatedPartition> Partitions, int Total, ReplicaCounts Counts, IReadOnlyList<string> Agents);
-
 /// <summary>The election of a partition's first replica. Without a refusal, that replica leads now.</summary>
-internal sealed record Election(NamedPartition Partition, BrokerException? Refusal);
+internal sealed record Election(Client.TopicPartition Partition, BrokerException? Refusal);

@@ -203,7 +203,7 @@ internal sealed class CheckedBroker(IBroker broker, Caller caller)
             caller.Describe(AuditAction.LeaveNode, name, details), () => RaftNodes.Require(nodes).LeaveAsync(name, successor, force, ct));
     }
 
-    public Task<IReadOnlyList<PartitionMove>> RebalanceAsync(bool dryRun, CancellationToken ct)
+    public Task<IReadOnlyList<Client.PartitionMove>> RebalanceAsync(bool dryRun, CancellationToken ct)
     {
         caller.Demand(RightTo.MovePartitions);
         return dryRun ? broker.Cluster.Admin.RebalanceAsync(dryRun, ct)
@@ -385,4 +385,24 @@ internal sealed class CheckedBroker(IBroker broker, Caller caller)
         }
         caller.Charge(QuotaKind.Mutations, partitions);
     }
+}
+
+internal readonly partial record struct AuditAction
+{
+    public static AuditAction CreateTopic => Named();
+    public static AuditAction DeleteTopic => Named();
+    public static AuditAction ChangeTopicSettings => Named();
+    public static AuditAction AddPartitions => Named();
+    public static AuditAction DeleteRecords => Named();
+    public static AuditAction MovePartition => Named();
+    public static AuditAction DrainAgent => Named();
+    public static AuditAction Rebalance => Named();
+    public static AuditAction ChangeClusterSettings => Named();
+    public static AuditAction ChangeGroupSettings => Named();
+    public static AuditAction SetOffsets => Named();
+    public static AuditAction DeleteOffsets => Named();
+    public static AuditAction DeleteGroup => Named();
+    public static AuditAction AbortTransaction => Named();
+    public static AuditAction JoinNode => Named();
+    public static AuditAction LeaveNode => Named();
 }

@@ -1,3 +1,4 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Services.Routing;
@@ -14,7 +15,7 @@ internal sealed class CheckedLoads(IBroker broker, Caller caller)
     /// <param name="topic">Selects the partitions of one topic.</param>
     /// <param name="onlyHot">Selects the hot partitions.</param>
     /// <param name="ct">Cancels the wait.</param>
-    public async Task<LoadReport> DescribeAsync(string? topic, bool onlyHot, CancellationToken ct)
+    public async Task<LoadsInfo> DescribeAsync(string? topic, bool onlyHot, CancellationToken ct)
     {
         caller.Demand(RightTo.DescribeLoads);
         if (topic is not null)
@@ -23,27 +24,27 @@ internal sealed class CheckedLoads(IBroker broker, Caller caller)
             await broker.LearnAsync(topic);
             _ = broker.Topics.Find(topic) ?? throw new BrokerException(BrokerErrorCode.UnknownTopic, $"Topic '{topic}' does not exist.");
         }
-        LoadReport all = broker.Loads is { } loads ? await loads.DescribeAsync(ct) : new LoadReport(0, [], []);
+        LoadsInfo all = broker.Loads is { } loads ? await loads.DescribeAsync(ct) : new LoadsInfo(0, [], []);
         return all with { Partitions = [.. all.Partitions.Where(IsSelected)] };
 
-        bool IsSelected(PartitionLoad load) =>
+        bool IsSelected(PartitionLoadInfo load) =>
             (topic is null ? MaySee(load.Partition.Topic) : load.Partition.Topic == topic) && (!onlyHot || load.HotSince is not null);
     }
 
-    public async Task<BalanceReport> PlanAsync(CancellationToken ct)
+    public async Task<BalanceInfo> PlanAsync(CancellationToken ct)
     {
         caller.Demand(RightTo.DescribeLoads);
         if (broker.Loads is not { } loads)
         {
-            return new BalanceReport(IsOn: false, "This server measures no loads.", [], []);
+            return new BalanceInfo(IsOn: false, "This server measures no loads.", [], []);
         }
-        BalanceReport all = await loads.PlanAsync(ct);
+        BalanceInfo all = await loads.PlanAsync(ct);
         string[] hidden = [.. broker.Topics.List().Select(topic => topic.Name).Where(name => !MaySee(name))];
         return all with { Summary = Censor(all.Summary), Planned = Visible(all.Planned), Made = Visible(all.Made) };
 
         string Censor(string text) => hidden.Any(name => text.Contains(name, StringComparison.Ordinal)) ? Withheld : text;
 
-        BalanceMove[] Visible(IEnumerable<BalanceMove> moves) =>
+        BalanceStepInfo[] Visible(IEnumerable<BalanceStepInfo> moves) =>
             [.. moves.Where(move => MaySee(move.Partition.Topic)).Select(move => move with { Reason = Censor(move.Reason) })];
     }
 

@@ -1,3 +1,4 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
@@ -17,8 +18,8 @@ internal sealed class CheckedMirrors(IBroker broker, Caller caller)
     private IMirrors Mirrors =>
         broker.Mirrors ?? throw new BrokerException(BrokerErrorCode.UnknownMirror, "This server has no links and no mirrors.");
 
-    /// <summary>Leaves out the topics that the caller may not describe.</summary>
-    public async Task<MirrorOverview> DescribeAsync(string? topic, CancellationToken ct)
+    /// <summary>Leaves out the topics that the caller may not describe. A list of all topics has no partitions.</summary>
+    public async Task<MirrorsInfo> DescribeAsync(string? topic, CancellationToken ct)
     {
         caller.Demand(RightTo.DescribeMirrors);
         if (topic is not null)
@@ -27,9 +28,13 @@ internal sealed class CheckedMirrors(IBroker broker, Caller caller)
         }
         else if (broker.Mirrors is null)
         {
-            return new MirrorOverview([], [], [], []);
+            return new MirrorsInfo([], [], [], []);
         }
-        MirrorOverview all = await Mirrors.DescribeAsync(topic, ct);
+        MirrorsInfo all = await Mirrors.DescribeAsync(topic, ct);
+        if (topic is null)
+        {
+            all = all with { Mirrors = WithoutPartitions(all.Mirrors), Regions = [.. all.Regions.Select(r => r with { Partitions = [] })] };
+        }
         return all with
         {
             Mirrors = [.. all.Mirrors.Where(mirror => caller.May(Right.DescribeTopic, mirror.Topic)).Select(WithoutNames)],
@@ -38,14 +43,14 @@ internal sealed class CheckedMirrors(IBroker broker, Caller caller)
         };
     }
 
-    public Task<IReadOnlyList<MirrorStatus>> CreateAsync(MirrorRequest request, CancellationToken ct) =>
+    public Task<IReadOnlyList<MirrorInfo>> CreateAsync(MirrorRequest request, CancellationToken ct) =>
         ChangeAsync(AuditAction.CreateMirror, request.Topic ?? request.Pattern ?? "", Describe(request), async () =>
         {
             // Only the source knows the number of partitions, so the quota is checked first and charged afterwards.
             new CheckedBroker(broker, caller).Spend(0);
-            IReadOnlyList<MirrorStatus> created = await Mirrors.CreateAsync(request, ct);
-            caller.Charge(QuotaKind.Mutations, created.Sum(mirror => mirror.Partitions.Count));
-            return created;
+            IReadOnlyList<MirrorInfo> created = await Mirrors.CreateAsync(request, ct);
+            caller.Charge(QuotaKind.Mutations, created.Sum(mirror => mirror.PartitionCount));
+            return WithoutPartitions(created);
         });
 
     public Task CheckAsync(MirrorRequest request, CancellationToken ct)
@@ -54,25 +59,25 @@ internal sealed class CheckedMirrors(IBroker broker, Caller caller)
         return Mirrors.CheckAsync(request, ct);
     }
 
-    public Task<MirrorStatus> PauseAsync(string topic, CancellationToken ct) =>
+    public Task<MirrorInfo> PauseAsync(string topic, CancellationToken ct) =>
         ChangeAsync(AuditAction.PauseMirror, topic, "", () => Mirrors.PauseAsync(topic, ct));
 
-    public Task<MirrorStatus> ResumeAsync(string topic, CancellationToken ct) =>
+    public Task<MirrorInfo> ResumeAsync(string topic, CancellationToken ct) =>
         ChangeAsync(AuditAction.ResumeMirror, topic, "", () => Mirrors.ResumeAsync(topic, ct));
 
-    public Task<MirrorStatus> LimitAsync(string topic, long bytesPerSecond, CancellationToken ct) =>
+    public Task<MirrorInfo> LimitAsync(string topic, long bytesPerSecond, CancellationToken ct) =>
         ChangeAsync(AuditAction.LimitMirror, topic, $"bytesPerSecond={bytesPerSecond}", () => Mirrors.LimitAsync(topic, bytesPerSecond, ct));
 
-    public Task<MirrorStatus> PromoteAsync(string topic, Promotion promotion, CancellationToken ct) => ChangeAsync(
+    public Task<MirrorInfo> PromoteAsync(string topic, Promotion promotion, CancellationToken ct) => ChangeAsync(
         AuditAction.PromoteMirror, topic, promotion.ToString().ToLowerInvariant(),
         () => Enum.IsDefined(promotion)
             ? Mirrors.PromoteAsync(topic, promotion, ct)
             : throw new BrokerException(BrokerErrorCode.InvalidRequest, "This server does not know that mode of a promotion."));
 
-    public Task<MirrorRestart> ResetAsync(string topic, CancellationToken ct) =>
+    public Task<MirrorRestartInfo> ResetAsync(string topic, CancellationToken ct) =>
         ChangeAsync(AuditAction.ResetMirror, topic, "", () => Mirrors.ResetAsync(topic, branch => PrepareAsync(topic, branch, ct), ct));
 
-    public Task<MirrorRestart> FailBackAsync(string topic, MirrorRequest request, CancellationToken ct) => ChangeAsync(
+    public Task<MirrorRestartInfo> FailBackAsync(string topic, MirrorRequest request, CancellationToken ct) => ChangeAsync(
         AuditAction.FailBackMirror, topic, Describe(request),
         () => Mirrors.FailBackAsync(request with { Topic = topic }, branch => PrepareAsync(topic, branch, ct), ct));
 
@@ -85,6 +90,9 @@ internal sealed class CheckedMirrors(IBroker broker, Caller caller)
         return caller.AuditAsync(
             caller.Describe(AuditAction.DeleteMirrorPattern, pattern, $"link={link}"), () => Mirrors.DeletePatternAsync(link, pattern, ct));
     }
+
+    private static IReadOnlyList<MirrorInfo> WithoutPartitions(IEnumerable<MirrorInfo> mirrors) =>
+        [.. mirrors.Select(mirror => mirror with { Partitions = [] })];
 
     // The flags come first, because the audit log cuts long details.
     private static string Describe(MirrorRequest request) => string.Join(", ", new[]
@@ -118,12 +126,25 @@ internal sealed class CheckedMirrors(IBroker broker, Caller caller)
         return new CheckedRules(caller).InheritRecordRulesAsync(original, branch.Name, RightTo.ChangeMirrors, isDryRun: false, ct);
     }
 
-    private MirrorStatus WithoutNames(MirrorStatus mirror) => mirror.Warnings.Count == 0 || caller.IsSuper || caller.May(RightTo.ChangeMirrors)
+    private MirrorInfo WithoutNames(MirrorInfo mirror) => mirror.Warnings.Count == 0 || caller.IsSuper || caller.May(RightTo.ChangeMirrors)
         ? mirror
         : mirror with { Warnings = ["The mirror has warnings. A user who may alter the cluster sees them."] };
 
     // A pattern's problem can name any topic of the source.
-    private MirrorPattern WithoutNames(MirrorPattern pattern) => pattern.Problem is null || caller.IsSuper || caller.May(RightTo.ChangeMirrors)
+    private MirrorPatternInfo WithoutNames(MirrorPatternInfo pattern) => pattern.Problem is null || caller.IsSuper || caller.May(RightTo.ChangeMirrors)
         ? pattern
         : pattern with { Problem = "Some mirrors were not created. A user who may alter the cluster sees why." };
+}
+
+internal readonly partial record struct AuditAction
+{
+    public static AuditAction CreateMirror => Named();
+    public static AuditAction PauseMirror => Named();
+    public static AuditAction ResumeMirror => Named();
+    public static AuditAction LimitMirror => Named();
+    public static AuditAction PromoteMirror => Named();
+    public static AuditAction ResetMirror => Named();
+    public static AuditAction FailBackMirror => Named();
+    public static AuditAction DeleteMirror => Named();
+    public static AuditAction DeleteMirrorPattern => Named();
 }

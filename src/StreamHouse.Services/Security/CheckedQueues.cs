@@ -139,3 +139,11 @@ internal sealed class CheckedQueues(IBroker broker, Caller caller)
 
     private readonly record struct DeadChoice(int? Partition, long? First, long? Last);
 }
+
+internal readonly partial record struct AuditAction
+{
+    public static AuditAction ResetQueue => Named();
+    public static AuditAction RedriveQueue => Named();
+    public static AuditAction DeleteQueue => Named();
+    public static AuditAction DiscardDeadRecords => Named();
+}

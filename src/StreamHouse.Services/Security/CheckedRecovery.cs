@@ -1,3 +1,4 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Recovery;
 using StreamHouse.Contracts.Topics;
@@ -29,7 +30,7 @@ internal sealed class CheckedRecovery(IBroker broker, Caller caller)
     }
 
     /// <summary>Returns null after a dry run.</summary>
-    public async Task<CheckpointEntry?> CreateCheckpointAsync(bool isDryRun, CancellationToken ct)
+    public async Task<CheckpointInfo?> CreateCheckpointAsync(bool isDryRun, CancellationToken ct)
     {
         caller.Demand(RightTo.CreateCheckpoint);
         return !isDryRun ? await caller.AuditAsync(caller.Describe(AuditAction.CreateCheckpoint, Acl.ClusterName), () => Recovery.CreateCheckpointAsync(ct))
@@ -127,4 +128,14 @@ internal sealed class CheckedRecovery(IBroker broker, Caller caller)
     private AuditEvent Describe(BranchRequest request) => caller.Describe(
         request.Kind switch { BranchKind.Restore => AuditAction.RestoreTopic, BranchKind.Undelete => AuditAction.UndeleteTopic, _ => AuditAction.BranchTopic },
         request.Name, $"from {request.Source}{At(request.At)}{(request.Replaces ? ", in place of the present topic" : "")}");
+}
+
+internal readonly partial record struct AuditAction
+{
+    public static AuditAction CreateCheckpoint => Named();
+    public static AuditAction BeginBackup => Named();
+    public static AuditAction EndBackup => Named();
+    public static AuditAction BranchTopic => Named();
+    public static AuditAction RestoreTopic => Named();
+    public static AuditAction UndeleteTopic => Named();
 }

@@ -44,7 +44,7 @@ internal sealed class CheckedReplicas(IBroker broker, Caller caller)
     {
         (TopicDescription Topic, TopicPartition Id)[] all = [.. scope.Expand(broker)];
         IReadOnlyList<BrokerException?> refusals = await ElectPreferredAsync([.. all.Select(p => p.Id)], ct);
-        return all.Zip(refusals, (p, refusal) => new Election(new NamedPartition(p.Topic.Name, p.Id.Partition), refusal))
+        return all.Zip(refusals, (p, refusal) => new Election(new Client.TopicPartition(p.Topic.Name, p.Id.Partition), refusal))
             .Where(election => election.Refusal?.Code != BrokerErrorCode.ElectionNotNeeded);
     }
 
@@ -101,4 +101,12 @@ internal sealed class CheckedReplicas(IBroker broker, Caller caller)
             await caller.RecordAsync(change, outcome);
         }
     }
+}
+
+internal readonly partial record struct AuditAction
+{
+    public static AuditAction MoveReplicas => Named();
+    public static AuditAction ChangeReplicationFactor => Named();
+    public static AuditAction ElectLeaders => Named();
+    public static AuditAction RecoverPartition => Named();
 }

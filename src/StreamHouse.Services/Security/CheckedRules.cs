@@ -218,3 +218,14 @@ internal sealed class CheckedRules(Caller caller)
         IEnumerable<AuditEvent> Events() => changed.Select(acl => caller.Describe(action, acl.Name, acl.ToString()));
     }
 }
+
+internal readonly partial record struct AuditAction
+{
+    public static AuditAction AddUser => Named();
+    public static AuditAction ChangePassword => Named();
+    public static AuditAction RemoveUser => Named();
+    public static AuditAction AddAcl => Named();
+    public static AuditAction RemoveAcl => Named();
+    public static AuditAction ChangeQuotas => Named();
+    public static AuditAction ChangeMasks => Named();
+}

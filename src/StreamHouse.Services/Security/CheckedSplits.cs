@@ -1,8 +1,8 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records.Partitioning;
-using StreamHouse.Services.Security.Audit;
 using StreamHouse.Services.Security.Limits;
 using StreamHouse.Services.Security.Rights;
 
@@ -30,12 +30,12 @@ internal sealed class CheckedSplits(IBroker broker, Caller caller)
     }
 
     /// <summary>Leaves out the topics that the caller may not describe. The front ends demand the right on the group.</summary>
-    public async Task<IReadOnlyList<WaitingChild>> ListWaitingAsync(string group, CancellationToken ct)
+    public async Task<IReadOnlyList<WaitingPartitionInfo>> ListWaitingAsync(string group, CancellationToken ct)
     {
         try
         {
             return broker.Splits is { } splits
-                ? [.. (await splits.ListWaitingAsync(group, ct)).Where(child => caller.May(Right.DescribeTopic, child.Topic))]
+                ? [.. (await splits.ListWaitingAsync(group, ct)).Where(child => caller.May(Right.DescribeTopic, child.Partition.Topic))]
                 : [];
         }
         catch (BrokerException e) when (e.Code.IsRetriable())
@@ -44,4 +44,9 @@ internal sealed class CheckedSplits(IBroker broker, Caller caller)
             return [];
         }
     }
+}
+
+internal readonly partial record struct AuditAction
+{
+    public static AuditAction SplitTopic => Named();
 }

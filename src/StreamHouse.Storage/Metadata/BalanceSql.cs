@@ -2,7 +2,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
-using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Storage.Metadata;
@@ -38,7 +37,7 @@ internal static class BalanceSql
         static row => new StoredStep(
             row.Long(0),
             new BalanceStep(
-                (BalanceAction)row.Int(1), new TopicPartition(new TopicId(row.Guid(2)), row.Int(3)), row.Text(4), row.Text(5), row.TextOrNull(6),
+                (Client.BalanceStepKind)row.Int(1), new TopicPartition(new TopicId(row.Guid(2)), row.Int(3)), row.Text(4), row.Text(5), row.TextOrNull(6),
                 row.Long(7), row.Text(8))
             {
                 Refusal = row.TextOrNull(9),

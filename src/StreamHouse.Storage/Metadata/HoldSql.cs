@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Recovery;
 using StreamHouse.PlainText;
 
@@ -71,7 +72,7 @@ internal static class HoldSql
         return number;
     }
 
-    public static bool Complete(SqlSession session, Guid hold, CheckpointEntry checkpoint, ChangeMarks marks, long version)
+    public static bool Complete(SqlSession session, Guid hold, CheckpointInfo checkpoint, ChangeMarks marks, long version)
     {
         Lock(session);
         if (session.Scalar(

@@ -635,7 +635,7 @@ internal static class Migrations
         """,
     ];
 
-    // See BalanceSql. "action" is a BalanceAction.
+    // See BalanceSql. "action" is a BalanceStepKind.
     private static string[] Balancing(SqlDialect d) =>
     [
         "ALTER TABLE sessions ADD COLUMN load_report text",

@@ -1,6 +1,6 @@
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Recovery;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Storage.Metadata;
@@ -23,7 +23,7 @@ public sealed partial class SqlMetadataStore
         : Task.FromException<long>(new BrokerException(BrokerErrorCode.NoSpace, "The disk of the metadata has no space for checkpoints."));
 
     /// <inheritdoc/>
-    public Task<bool> CompleteCheckpointAsync(Guid hold, CheckpointEntry checkpoint, ChangeMarks marks, long version, CancellationToken ct) =>
+    public Task<bool> CompleteCheckpointAsync(Guid hold, CheckpointInfo checkpoint, ChangeMarks marks, long version, CancellationToken ct) =>
         _sql.WriteAsync(s => HoldSql.Complete(s, hold, checkpoint, marks, version), ct);
 
     /// <inheritdoc/>

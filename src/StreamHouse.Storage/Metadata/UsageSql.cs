@@ -1,6 +1,6 @@
 using System.Globalization;
 using StreamHouse.Broker.Metadata;
-using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 
@@ -37,14 +37,14 @@ internal static class UsageSql
                 cross_zone_bytes = topic_usage.cross_zone_bytes + excluded.cross_zone_bytes
             """,
             ("@hour", hour), ("@rows", $"[{string.Join(',', rows)}]"));
-        DeleteBefore(session, hour - CostReport.HoursMax);
+        DeleteBefore(session, hour - IServerInfo.CostHoursMax);
         return true;
     }
 
     /// <summary>Removes the hours that no cost report can ask for. Idle servers add no usage, so they would keep them.</summary>
     public static void Prune(SqlSession session)
     {
-        long oldest = (Now(session) / HourMs) - CostReport.HoursMax;
+        long oldest = (Now(session) / HourMs) - IServerInfo.CostHoursMax;
         if (session.Scalar("SELECT 1 FROM topic_usage WHERE hour < @oldest LIMIT 1", ("@oldest", oldest)) is not null)
         {
             DeleteBefore(session, oldest);

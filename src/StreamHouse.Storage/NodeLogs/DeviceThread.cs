@@ -1,6 +1,5 @@
 using System.Threading.Tasks.Sources;
-using StreamHouse.Contracts.Threading;
-using StreamHouse.Storage.Files.Systems;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Storage.NodeLogs;
 
@@ -77,7 +76,7 @@ internal sealed class DeviceThread : IDisposable
 
     private void Run()
     {
-        SyncingThread.Begin();
+        SharedThread.Role = ThreadRole.Syncing;
         ShortTurns.Ask();
         while (true)
         {
@@ -92,7 +91,7 @@ internal sealed class DeviceThread : IDisposable
                 }
             }
             operation.Run();
-            SyncingThread.RunCollected();
+            SharedThread.RunCollected();
         }
     }
 

@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 using Microsoft.Win32.SafeHandles;
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Files.Systems;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Storage.NodeLogs;
 
@@ -50,7 +50,7 @@ public sealed class FolderLogDevice : ILogDevice, IDisposable
     }
 
     /// <inheritdoc/>
-    public void NoteCompleted() => SyncingThread.RunCollected();
+    public void NoteCompleted() => SharedThread.RunCollected();
 
     /// <inheritdoc/>
     public Memory<byte> AllocateBuffer(int bytes) => MemoryPages.AllocateForDisk(bytes);

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using StreamHouse.Broker.Segments;
-using StreamHouse.Contracts.Threading;
-using StreamHouse.Storage.Files.Systems;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Storage.Objects;
 
@@ -57,7 +56,7 @@ internal sealed class FolderThreads : IDisposable
         ShortTurns.Ask();
 
         // After a failed read, the layers below a brief caller can turn to the metadata. That work must leave this thread.
-        SharedThread.MarkLoop(true);
+        SharedThread.Role = ThreadRole.Loop;
 
         // Only Dispose wakes a thread without a call. The queue's own wait would spin first.
         for (_queued.Wait(); _queue.TryTake(out Call? call); _queued.Wait())

@@ -127,7 +127,7 @@ public sealed class ClusterFilesTests
 
         PodVariables(0)[DataDir].ShouldStartWith(PathOfMount(Set.Spec.VolumeClaimTemplates.Single().Name()) + "/");
         PodVariables(0)[SecretPath].ShouldBe($"{PathOfMount(secret.Name)}/{secret.Secret.Items[0].Path}");
-        secret.Secret.Items[1].Path.ShouldBe(secret.Secret.Items[0].Path + Hosting.Clusters.SecretFile.NextSuffix);
+        secret.Secret.Items[1].Path.ShouldBe(secret.Secret.Items[0].Path + Hosting.Peers.SecretFile.NextSuffix);
         Instructions(container.Image, "USER").ShouldBe([$"{pod.SecurityContext.FsGroup}"]);
         password.Name.ShouldBe(secret.Secret.SecretName);
         foreach (string named in (string[])[$"generic {password.Name} ", $"={password.Key}=", $"={secret.Secret.Items[0].Key}="])

@@ -60,7 +60,7 @@ internal sealed class LinkSite : IAsyncDisposable
     public Task CreateTopicAsync(string name, int partitions = 1) => Client.Admin.CreateTopicAsync(new(name) { Partitions = partitions });
 
     /// <summary>Waits until a mirror meets a condition. A failure shows its last status.</summary>
-    public Task<MirrorStatus> AwaitMirrorAsync(string topic, Func<MirrorStatus, bool> condition) => Eventually.ValueAsync(
+    public Task<MirrorInfo> AwaitMirrorAsync(string topic, Func<MirrorInfo, bool> condition) => Eventually.ValueAsync(
         async () => (await Mirrors.DescribeAsync(topic, default)).Mirrors.Single(),
         condition,
         explain: last => $"{last}\n{string.Join('\n', last.Partitions)}");

@@ -9,7 +9,6 @@ using StreamHouse.Tests.Clusters;
 using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 using MirrorRequest = StreamHouse.Contracts.Mirrors.MirrorRequest;
-using MirrorState = StreamHouse.Contracts.Mirrors.MirrorState;
 
 namespace StreamHouse.IntegrationTests.Links;
 
@@ -68,7 +67,7 @@ public sealed class MirrorSourceTests
         long writtenAt = Stopwatch.GetTimestamp();
         await KafkaRecords.WriteAsync(producer, Topic, 3, 60, 30);
         Assert.SkipWhen(Stopwatch.GetElapsedTime(promotedAt).TotalSeconds >= 3, "The machine is so busy that the ends may have stood still.");
-        (await site.AwaitMirrorAsync(Topic, m => m.State == MirrorState.Promoted)).StrayOffsets.ShouldBe(0);
+        (await site.AwaitMirrorAsync(Topic, m => m.State == MirroringState.Promoted)).StrayOffsets.ShouldBe(0);
         Stopwatch.GetElapsedTime(writtenAt).TotalSeconds.ShouldBeGreaterThan(2.9);
 
         (await ShouldEqualAsync(site.Plain, source.Plain, 3)).Length.ShouldBe(90);
@@ -144,7 +143,7 @@ public sealed class MirrorSourceTests
 
         await source.Client.Security.RemoveUserAsync("other");
         await source.Client.Security.AddUserAsync("other", "another-secret");
-        await site.AwaitMirrorAsync("copy", m => m.State == MirrorState.Waiting && m.Problem!.Contains("refused the login"));
+        await site.AwaitMirrorAsync("copy", m => m.State == MirroringState.Waiting && m.Problem!.Contains("refused the login"));
         await KafkaRecords.WriteAsync(secured, Topic, 1, 0, 50);
         await AwaitOffsetsAsync(site, 50);
 
@@ -180,7 +179,7 @@ public sealed class MirrorSourceTests
         await AwaitAclsAsync(kept);
 
         await site.Mirrors.PromoteAsync(Topic, Promotion.Planned, Ct);
-        await site.AwaitMirrorAsync(Topic, m => m.State == MirrorState.Promoted);
+        await site.AwaitMirrorAsync(Topic, m => m.State == MirroringState.Promoted);
         await source.Client.Security.RemoveAclsAsync([read, group]);
         await source.Client.Security.AddAclsAsync([write]);
         await site.Mirrors.CreateAsync(Orders with { Topic = "copy", Source = Topic, CopiesAcls = true }, Ct);

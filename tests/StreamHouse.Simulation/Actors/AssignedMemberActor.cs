@@ -1,6 +1,7 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
 using StreamHouse.Simulation.Checkers;
 using StreamHouse.Simulation.World;
 

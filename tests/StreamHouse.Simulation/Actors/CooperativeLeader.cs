@@ -1,5 +1,6 @@
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
 
 namespace StreamHouse.Simulation.Actors;
 
@@ -36,5 +37,5 @@ internal static class CooperativeLeader
         [.. named.SelectMany(n => n.Partitions.Select(p => new TopicPartition(topics.First(t => t.Name == n.Topic).Id, p)))];
 
     private static byte[] Write(IEnumerable<TopicPartition> partitions, IReadOnlyList<TopicDescription> topics) => ConsumerProtocol.WriteAssignment(
-        [.. topics.Select(t => new TopicAssignment(t.Id, t.Name, [.. partitions.Where(p => p.Topic == t.Id).Select(p => p.Partition)]))]);
+        topics.Select(t => (t.Name, partitions.Where(p => p.Topic == t.Id).Select(p => p.Partition).ToList())));
 }

@@ -1,9 +1,10 @@
 using StreamHouse.Broker.Metadata;
-using StreamHouse.Contracts.Elasticity;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Simulation.Clusters.Machines;
 using StreamHouse.Simulation.Scenarios;
 using StreamHouse.Simulation.World.Metadata;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Simulation.Balancing;
 
@@ -35,7 +36,7 @@ internal sealed class BalanceIncident(string name, int agents, Func<SimRun, Bala
         balance.Watch.IsUndisturbed = true;
         balance.Load(hot, partitions, 6);
         await run.Kernel.DelayAsync(TimeSpan.FromSeconds(6));
-        BalanceReport dry = await balance.PlanAsync();
+        BalanceInfo dry = await balance.PlanAsync();
         Require(dry is { IsOn: false, Planned.Count: >= 3, Made: [] }, $"The dry run shows {dry.Planned.Count} steps: {dry.Summary}");
 
         await balance.SetAsync("load");
@@ -57,7 +58,7 @@ internal sealed class BalanceIncident(string name, int agents, Func<SimRun, Bala
         await run.Kernel.DelayAsync(TimeSpan.FromSeconds(8));
 
         Require(balance.Watch.Steps.Count == 0, "The balancer has made a step that gains almost nothing.");
-        LoadReport loads = await balance.Fleet.AskAsync(broker => broker.Loads.DescribeAsync(CancellationToken.None));
+        LoadsInfo loads = await balance.Fleet.AskAsync(broker => broker.Loads.DescribeAsync(CancellationToken.None));
         Require(loads.Partitions is [{ HotSince: not null, LargestKeyShare: 1 }, { HotSince: null }, ..], "The huge partition is not shown as hot.");
     }
 
@@ -94,7 +95,7 @@ internal sealed class BalanceIncident(string name, int agents, Func<SimRun, Bala
 
         await balance.SettleAsync(skewMax: 1.6);
 
-        Require(balance.Watch.Steps.Exists(step => step.Action == BalanceAction.MoveReplica), "No replica has moved.");
+        Require(balance.Watch.Steps.Exists(step => step.Action == BalanceStepKind.MoveReplica), "No replica has moved.");
     }
 
     private static async Task<TopicPartition[]> CreateAsync(BalanceRun balance)

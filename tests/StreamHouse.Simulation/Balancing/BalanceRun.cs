@@ -1,11 +1,12 @@
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Elasticity.Balancing;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Cluster;
-using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Simulation.Clusters.Machines;
 using StreamHouse.Simulation.Quorums;
 using StreamHouse.Simulation.Scenarios;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Simulation.Balancing;
 
@@ -106,7 +107,7 @@ internal sealed class BalanceRun : IDisposable
             async () => $" Loads: {string.Join(", ", Watch.Loads())}. {Watch.Steps.Count} steps. {(await PlanAsync()).Summary}");
     }
 
-    public Task<BalanceReport> PlanAsync() => Fleet.AskAsync(broker => broker.Loads.PlanAsync(CancellationToken.None));
+    public Task<BalanceInfo> PlanAsync() => Fleet.AskAsync(broker => broker.Loads.PlanAsync(CancellationToken.None));
 
     public void Heal()
     {
@@ -120,7 +121,7 @@ internal sealed class BalanceRun : IDisposable
         (_isFinishing, Watch.IsUndisturbed) = (true, false);
         await _run.UntilAsync(() => _sending == 0, "the last responses");
         await AwaitAssignedAsync();
-        BalanceReport report = await PlanAsync();
+        BalanceInfo report = await PlanAsync();
         Require(
             report.Made.Select(s => s.Reason).SequenceEqual(Enumerable.Reverse(Watch.Steps).Take(LoadBoard.ShownSteps).Select(s => s.Reason)),
             "The history differs from the stored plans.");

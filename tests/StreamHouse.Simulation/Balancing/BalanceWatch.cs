@@ -1,10 +1,12 @@
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Simulation.Quorums;
 using StreamHouse.Simulation.Scenarios;
 using StreamHouse.Simulation.World.Metadata;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Simulation.Balancing;
 
@@ -46,7 +48,7 @@ internal sealed class BalanceWatch(SimRun run, QuorumFleet fleet)
             foreach (string agent in (row.Replicas?.WantedHolders() ?? []).Select(h => view.FindHolder(h)?.AgentId).Append(leader).OfType<string>()
                 .Distinct().Where(loads.ContainsKey))
             {
-                loads[agent] += rate * (agent == leader ? 1 : AgentLoad.FollowedWeight);
+                loads[agent] += rate * (agent == leader ? 1 : ILoads.FollowedWeight);
             }
         }
         return loads;
@@ -106,8 +108,8 @@ internal sealed class BalanceWatch(SimRun run, QuorumFleet fleet)
 
     private double ReliefOf(BalanceStep step) => Rates[step.Partition] * step.Action switch
     {
-        BalanceAction.MoveLeader => 1 - AgentLoad.FollowedWeight,
-        BalanceAction.MoveReplica when fleet.View.FindLease(step.Partition)!.BalancedAgent != step.To => AgentLoad.FollowedWeight,
+        BalanceStepKind.MoveLeader => 1 - ILoads.FollowedWeight,
+        BalanceStepKind.MoveReplica when fleet.View.FindLease(step.Partition)!.BalancedAgent != step.To => ILoads.FollowedWeight,
         _ => 1,
     };
 }

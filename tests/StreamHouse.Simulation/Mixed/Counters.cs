@@ -1,5 +1,5 @@
 using System.Globalization;
-using StreamHouse.Contracts.Mirrors;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Simulation.Regions;
 using StreamHouse.Simulation.Scenarios;
@@ -55,8 +55,8 @@ internal sealed class Counters(Stage stage)
         List<long> sums = [];
         foreach (Site site in stage.Sites)
         {
-            RegionStatus link = (await site.OrderAsync(broker => broker.Mirrors.DescribeAsync(Topic, default))).Regions[0];
-            if (link.State is MirrorState.Failed or MirrorState.Diverged or MirrorState.Behind && stage.Story.Acted.Contains(Feature.PutBack))
+            RegionLinkInfo link = (await site.OrderAsync(broker => broker.Mirrors.DescribeAsync(Topic, default))).Regions[0];
+            if (link.State is MirroringState.Failed or MirroringState.Diverged or MirroringState.Behind && stage.Story.Acted.Contains(Feature.PutBack))
             {
                 stage.Story.Note($"sees that the link of {site.Name} has stopped: {link.Problem}");
                 return null;

@@ -2,6 +2,7 @@ using StreamHouse.Broker;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
 using StreamHouse.Simulation.Regions;
 
 namespace StreamHouse.Simulation.Mixed;
@@ -130,7 +131,7 @@ internal sealed class Membership(string group, bool isClassic)
         {
             Group = group,
             Member = new(joined.MemberId, joined.Generation),
-            Assignments = [new MemberAssignment(joined.MemberId, ConsumerProtocol.WriteAssignment([all]))],
+            Assignments = [new MemberAssignment(joined.MemberId, ConsumerProtocol.WriteAssignment([(all.Name, [.. all.Partitions])]))],
         };
         SyncResult synced = await broker.Groups.SyncAsync(request, default);
         Site.Demand(synced.Error, synced.Message);

@@ -1,3 +1,4 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
@@ -49,8 +50,8 @@ internal sealed class MirrorSteps(Stage stage)
         List<Found> source = await stage.ReadAsync(Home);
         await Away.UntilAsync(async () =>
         {
-            MirrorStatus status = await StatusAsync();
-            if (!await TendAsync(status) || status.State != MirrorState.Copying || status.LagOffsets > 0)
+            MirrorInfo status = await StatusAsync();
+            if (!await TendAsync(status) || status.State != MirroringState.Copying || status.LagOffsets > 0)
             {
                 return $"The mirror is {status.State}, and lags by {status.LagOffsets}. {status.Problem}";
             }
@@ -74,13 +75,13 @@ internal sealed class MirrorSteps(Stage stage)
         long[] starts = stage.Workers is null ? [] : await Workers.ReadStartsAsync(Home);
         await TendAsync(await StatusAsync());
         stage.Story.Note($"asks for the promotion in {Away.Name}");
-        MirrorStatus status = await AskAsync(Promotion.Planned);
-        for (int looks = stage.Random.Chance(0.1) ? 1 : 24; looks > 0 && status.State == MirrorState.Promoting; looks--)
+        MirrorInfo status = await AskAsync(Promotion.Planned);
+        for (int looks = stage.Random.Chance(0.1) ? 1 : 24; looks > 0 && status.State == MirroringState.Promoting; looks--)
         {
             await stage.WaitAsync(0.25);
             status = await StatusAsync();
         }
-        if (status.State != MirrorState.Promoted)
+        if (status.State != MirroringState.Promoted)
         {
             stage.Story.Note($"cancels the promotion. {status.Problem}");
             status = await AskAsync(Promotion.Cancel);
@@ -92,7 +93,7 @@ internal sealed class MirrorSteps(Stage stage)
                 status = await StatusAsync();
             }
         }
-        if (status.State == MirrorState.Promoted)
+        if (status.State == MirroringState.Promoted)
         {
             stage.Story.Note(Feature.Promote, $"has promoted the mirror in {Away.Name} without loss");
             await stage.Writer.StopAsync();
@@ -120,9 +121,9 @@ internal sealed class MirrorSteps(Stage stage)
         await stage.StopApplicationsAsync(Home);
         await stage.StopApplicationsAsync(Away);
         bool namesSchemas = (await StatusAsync()).Problem?.Contains("Schemas are missing", StringComparison.Ordinal) == true;
-        MirrorStatus status = await AskAsync(Promotion.Forced);
+        MirrorInfo status = await AskAsync(Promotion.Forced);
         await Away.UntilAsync(
-            async () => (status = await StatusAsync()).State == MirrorState.Promoted ? null : $"The promotion waits. {status.Problem}");
+            async () => (status = await StatusAsync()).State == MirroringState.Promoted ? null : $"The promotion waits. {status.Problem}");
         stage.Story.Note(
             Feature.Force, $"has promoted the mirror in {Away.Name} by force, at {string.Join(' ', status.Partitions.Select(p => p.Offset))}");
         (bool isBlind, stage.OpenSkip) = (stage.HasNewHistory, null);
@@ -153,7 +154,7 @@ internal sealed class MirrorSteps(Stage stage)
         List<Found> former = await stage.ReadAsync(Away);
         try
         {
-            MirrorRestart result = await RestartAsync(() => Away.OrderAsync(b => b.Mirrors.FailBackAsync(Request, Nothing, default)));
+            MirrorRestartInfo result = await RestartAsync(() => Away.OrderAsync(b => b.Mirrors.FailBackAsync(Request, Nothing, default)));
             stage.Story.Note(Feature.FailBack, $"fails back in {Away.Name}, with {result.StrayOffsets} stray offsets");
             Follows = true;
             HashSet<Written> kept = [.. (await stage.ReadAsync(Home)).Select(found => found.Record)];
@@ -187,8 +188,8 @@ internal sealed class MirrorSteps(Stage stage)
             return;
         }
         await stage.FillOffsetsAsync(Away);
-        MirrorOverview overview = await Away.OrderAsync(broker => broker.Mirrors.DescribeAsync(null, default));
-        (Follows, stage.HasNewHistory) = (overview.Mirrors is [{ State: not MirrorState.Promoted }], true);
+        MirrorsInfo overview = await Away.OrderAsync(broker => broker.Mirrors.DescribeAsync(null, default));
+        (Follows, stage.HasNewHistory) = (overview.Mirrors is [{ State: not MirroringState.Promoted }], true);
     }
 
     private async Task CreateAsync()
@@ -210,10 +211,10 @@ internal sealed class MirrorSteps(Stage stage)
     private void Swap() =>
         (stage.Home, Follows, stage.HasNewHistory, stage.Era, stage.PromotedAt) = (Away, false, false, stage.Era + 1, stage.Kernel.Now);
 
-    private async Task<MirrorStatus> StatusAsync() =>
+    private async Task<MirrorInfo> StatusAsync() =>
         (await Away.OrderAsync(broker => broker.Mirrors.DescribeAsync(Stage.Topic, default))).Mirrors[0];
 
-    private async Task<MirrorStatus> AskAsync(Promotion promotion)
+    private async Task<MirrorInfo> AskAsync(Promotion promotion)
     {
         await TryAsync(() => Away.OrderAsync(broker => broker.Mirrors.PromoteAsync(Stage.Topic, promotion, default)));
         return await StatusAsync();
@@ -232,23 +233,23 @@ internal sealed class MirrorSteps(Stage stage)
     }
 
     // Returns whether the mirror has needed nothing.
-    private async Task<bool> TendAsync(MirrorStatus status)
+    private async Task<bool> TendAsync(MirrorInfo status)
     {
         _advisedAt = status.Problem?.Contains("If that lasts, reset", StringComparison.Ordinal) == true ? _advisedAt ?? stage.Kernel.Now : null;
-        if (status.State is not (MirrorState.Paused or MirrorState.Diverged or MirrorState.Behind) && !(stage.Kernel.Now - _advisedAt >= Lasting))
+        if (status.State is not (MirroringState.Paused or MirroringState.Diverged or MirroringState.Behind) && !(stage.Kernel.Now - _advisedAt >= Lasting))
         {
             return true;
         }
-        (_advisedAt, stage.OpenSkip) = (null, status.State == MirrorState.Paused ? stage.OpenSkip : null);
-        stage.Story.Note($"finds the mirror in {Away.Name} {status.State}, and {(status.State == MirrorState.Paused ? "resumes" : "resets")} it");
-        await TryAsync(() => status.State == MirrorState.Paused
+        (_advisedAt, stage.OpenSkip) = (null, status.State == MirroringState.Paused ? stage.OpenSkip : null);
+        stage.Story.Note($"finds the mirror in {Away.Name} {status.State}, and {(status.State == MirroringState.Paused ? "resumes" : "resets")} it");
+        await TryAsync(() => status.State == MirroringState.Paused
             ? Away.OrderAsync(broker => broker.Mirrors.ResumeAsync(Stage.Topic, default))
             : RestartAsync(() => Away.OrderAsync(broker => broker.Mirrors.ResetAsync(Stage.Topic, Nothing, default))));
         return false;
     }
 
     // The operator stops the consumers only if the product asks for it.
-    private async Task<MirrorRestart> RestartAsync(Func<Task<MirrorRestart>> restart)
+    private async Task<MirrorRestartInfo> RestartAsync(Func<Task<MirrorRestartInfo>> restart)
     {
         try
         {

@@ -1,11 +1,13 @@
 using Microsoft.Data.Sqlite;
 using StreamHouse.Broker;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Simulation.Clusters.Machines;
 using StreamHouse.Simulation.Kernel;
 using StreamHouse.Simulation.World.Nodes;
 using StreamHouse.Simulation.World.Objects;
+using NodeState = StreamHouse.Contracts.Cluster.NodeState;
 
 namespace StreamHouse.Simulation.Mixed;
 
@@ -19,7 +21,7 @@ internal sealed class NodeSteps(Stage stage)
     {
         try
         {
-            NodeVerdict verdict = (await site.OrderAsync(broker => broker.Cluster.CheckNodesAsync(AdminOf(broker), node.Name, default)))[0];
+            NodeCheck verdict = (await site.OrderAsync(broker => broker.Cluster.CheckNodesAsync(AdminOf(broker), node.Name, default)))[0];
             return verdict.MayWipe ? null : $"{node.Name} may not be wiped. {verdict.Obstacles[0].Detail}";
         }
         catch (BrokerException e) when (e.Code == BrokerErrorCode.InvalidRequest)

@@ -1,3 +1,4 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Recovery;
@@ -5,13 +6,15 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Records.Partitioning;
 using StreamHouse.Simulation.Regions;
 using StreamHouse.Simulation.Scenarios;
+using GroupOffset = StreamHouse.Contracts.Groups.GroupOffset;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Simulation.Mixed;
 
 /// <summary>What the operator does to the home's topic. See docs/operate/recovery.md and docs/operate/splits.md.</summary>
 internal sealed class TopicSteps(Stage stage)
 {
-    private (CheckpointEntry Entry, int Era, TimeSpan AskedAt)? _checkpoint;
+    private (CheckpointInfo Entry, int Era, TimeSpan AskedAt)? _checkpoint;
     private int _schemas;
 
     /// <summary>Whether the home has made a checkpoint since its promotion.</summary>
@@ -43,14 +46,14 @@ internal sealed class TopicSteps(Stage stage)
     public async Task RestoreAsync()
     {
         await stage.StopApplicationsAsync(Home);
-        CheckpointEntry wanted = _checkpoint!.Value.Entry;
+        CheckpointInfo wanted = _checkpoint!.Value.Entry;
         BranchRequest request = new(BranchKind.Restore, Stage.Topic, Stage.Topic) { At = wanted.TakenAt };
         try
         {
             long later = (await OrderAsync(request with { IsDryRun = true })).LaterRecords;
 
             // A folder that was put back lacks the wanted checkpoint, so the restore may use an older one.
-            CheckpointEntry used = (await OrderAsync(request)).Checkpoint;
+            CheckpointInfo used = (await OrderAsync(request)).Checkpoint;
             TimeSpan began = Home.World.Database.CheckpointStarts.GetValueOrDefault(used.Name, _checkpoint.Value.AskedAt);
 
             // A mirror's checkpoint has only the start offsets that were copied by then, and those can be of any age.

@@ -1,3 +1,4 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Queues;
@@ -8,6 +9,7 @@ using StreamHouse.Simulation.Quorums;
 using StreamHouse.Simulation.Recovery;
 using StreamHouse.Simulation.Scenarios;
 using StreamHouse.Simulation.World.Nodes;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Simulation.Queues;
 
@@ -237,7 +239,7 @@ internal sealed class QueueIncident(string name, Func<QueueRun, Task> play) : Sc
         await q.PrepareAsync(1, Durability.Local);
         await q.CreateAsync();
         await q.SendAsync();
-        Task<CheckpointEntry> checkpoint = q.AskAsync(b => b.Recovery!.CreateCheckpointAsync(default));
+        Task<CheckpointInfo> checkpoint = q.AskAsync(b => b.Recovery!.CreateCheckpointAsync(default));
         while (!checkpoint.IsCompleted)
         {
             Delivery input = await q.TakeAsync();

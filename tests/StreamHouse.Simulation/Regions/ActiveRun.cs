@@ -1,7 +1,7 @@
 using System.Text;
 using StreamHouse.Broker.Async;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records.Partitioning;
 using StreamHouse.Simulation.Kernel;
@@ -57,7 +57,7 @@ internal sealed class ActiveRun(SimRun run, SimRegions all, MergeKind kind, int 
     {
         await all.UntilAsync(async () =>
             (await region.CallAsync(b => b.Mirrors.DescribeAsync(Topic, default))).Regions.Any(
-                r => r.State == MirrorState.Failed && r.Problem!.Contains("create it again"))
+                r => r.State == MirroringState.Failed && r.Problem!.Contains("create it again"))
                 ? null
                 : $"{region.Name} has joined with its old keys.");
         await region.DoAsync(b => b.Topics.Find(Topic) is { } topic ? b.TopicAdmin.DeleteAsync(topic.Id, default) : Task.CompletedTask);

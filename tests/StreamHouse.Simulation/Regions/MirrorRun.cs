@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
@@ -185,7 +186,7 @@ internal sealed class MirrorRun(SimRun run, SimRegions all)
     }
 
     /// <summary>Waits until a mirror has stopped in this state, and copies it again.</summary>
-    public async Task ResetAsync(string topic, MirrorState state)
+    public async Task ResetAsync(string topic, MirroringState state)
     {
         await all.UntilAsync(
             async () => await StatusAsync(topic) is var status && status.State == state ? null : $"The mirror is not {state}: {status}");
@@ -193,7 +194,7 @@ internal sealed class MirrorRun(SimRun run, SimRegions all)
         await all.WaitAsync(2);
     }
 
-    public async Task<MirrorStatus> StatusAsync(string topic) => (await Mirror.CallAsync(b => b.Mirrors.DescribeAsync(topic, default))).Mirrors[0];
+    public async Task<MirrorInfo> StatusAsync(string topic) => (await Mirror.CallAsync(b => b.Mirrors.DescribeAsync(topic, default))).Mirrors[0];
 
     private async Task AwaitPromotionsAsync(Promotion promotion)
     {
@@ -205,7 +206,7 @@ internal sealed class MirrorRun(SimRun run, SimRegions all)
         foreach (string topic in Topics)
         {
             await all.UntilAsync(
-                async () => await StatusAsync(topic) is { State: not MirrorState.Promoted } status ? $"No promotion: {status}" : null);
+                async () => await StatusAsync(topic) is { State: not MirroringState.Promoted } status ? $"No promotion: {status}" : null);
 
             // The status also shows the partitions that only the former source has.
             int count = (await Mirror.World.Database.Store.ListTopicsAsync(default)).Single(t => t.Name == topic).Partitions;

@@ -1,4 +1,4 @@
-using StreamHouse.Contracts.Mirrors;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Simulation.Scenarios;
 using static StreamHouse.Simulation.Regions.SimRegions;
@@ -120,7 +120,7 @@ internal sealed class MirrorScenario(MirrorStory? only = null, string name = "mi
         all.Reconnect();
         foreach (string topic in MirrorRun.Topics)
         {
-            await mirror.ResetAsync(topic, MirrorState.Diverged);
+            await mirror.ResetAsync(topic, MirroringState.Diverged);
         }
     }
 
@@ -135,6 +135,6 @@ internal sealed class MirrorScenario(MirrorStory? only = null, string name = "mi
         await all.UntilAsync(
             async () => (await mirror.Active.Client.ReadAsync(History.Output)).Records.ContainsKey(tombstone) ? "The tombstone stays." : null);
         all.Reconnect();
-        await mirror.ResetAsync(History.Compacted, MirrorState.Behind);
+        await mirror.ResetAsync(History.Compacted, MirroringState.Behind);
     }
 }

@@ -1,5 +1,6 @@
 using StreamHouse.Broker;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
@@ -7,6 +8,7 @@ using StreamHouse.Simulation.Actors;
 using StreamHouse.Simulation.Checkers;
 using StreamHouse.Simulation.World;
 using StreamHouse.Simulation.World.Nodes;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Simulation.Scenarios;
 

@@ -1,7 +1,8 @@
-using StreamHouse.Contracts.Cluster;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Simulation.Actors;
 using StreamHouse.Simulation.Checkers;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Simulation.Scenarios;
 

@@ -3,6 +3,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
 using StreamHouse.Simulation.Actors;
 using StreamHouse.Simulation.World;
 
@@ -94,7 +95,7 @@ internal sealed class OrderedMember(SimWorld world, KeyModel model, string name,
             Assignments =
             [
                 .. joined.Members.Select((member, at) => new MemberAssignment(member.MemberId, ConsumerProtocol.WriteAssignment(
-                    [new TopicAssignment(topic.Id, topic.Name, [.. Enumerable.Range(0, count).Where(p => p % joined.Members.Count == at)])]))),
+                    [(topic.Name, [.. Enumerable.Range(0, count).Where(p => p % joined.Members.Count == at)])]))),
             ],
         };
         SyncResult synced = await Link.Connection.CallAsync(b => b.Groups.SyncAsync(sync, CancellationToken.None), RebalanceTimeout);

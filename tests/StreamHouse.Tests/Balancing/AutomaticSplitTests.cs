@@ -1,6 +1,6 @@
 using System.Text;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records.Partitioning;
 
@@ -23,7 +23,7 @@ public sealed class AutomaticSplitTests : MeasuredServer
         (PartitionsOf(topic), (await PlanAsync()).Planned.Count).ShouldBe((1, 0));
 
         await LoadAsync(topic, ManyKeys, 1);
-        (await PlanAsync()).Planned.ShouldHaveSingleItem().Action.ShouldBe(BalanceAction.SplitTopic);
+        (await PlanAsync()).Planned.ShouldHaveSingleItem().Kind.ShouldBe(BalanceStepKind.SplitTopic);
         await Rig.Broker.Engine.Balance.Balancer!.RunOnceAsync(Ct);
 
         PartitionsOf(topic).ShouldBe(2);
@@ -62,7 +62,7 @@ public sealed class AutomaticSplitTests : MeasuredServer
         await RunAsync(topic, ManyKeys, IntervalsUntilDue + 19);
 
         Refusals().ShouldBe(1);
-        BalanceReport report = await PlanAsync();
+        BalanceInfo report = await PlanAsync();
         (report.Planned.Count, report.Made.Count).ShouldBe((0, 0));
         report.Summary.ShouldContain("the last attempt was refused.");
         report.Summary.ShouldContain("compact");
@@ -87,7 +87,7 @@ public sealed class AutomaticSplitTests : MeasuredServer
 
     private int PartitionsOf(TopicDescription topic) => Rig.Broker.Topics.Find(topic.Id)!.Partitions;
 
-    private Task<BalanceReport> PlanAsync() => Rig.Broker.Loads.PlanAsync(Ct);
+    private Task<BalanceInfo> PlanAsync() => Rig.Broker.Loads.PlanAsync(Ct);
 
     private Task AwaitOpenAsync(TopicDescription topic) => Eventually.TrueAsync(() =>
     {

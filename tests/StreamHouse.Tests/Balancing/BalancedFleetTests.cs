@@ -1,11 +1,12 @@
 using StreamHouse.Broker.Elasticity.Balancing;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Cluster;
-using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
+using PartitionAssignment = StreamHouse.Contracts.Cluster.PartitionAssignment;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Tests.Balancing;
 
@@ -40,7 +41,7 @@ public sealed class BalancedFleetTests : IAsyncLifetime
     [Fact]
     public async Task An_api_server_shows_loads_and_keys_of_referenced_batches_and_the_plan_while_the_balancer_is_off()
     {
-        LoadReport loads = null!;
+        LoadsInfo loads = null!;
 
         await UntilAsync(async () =>
             (loads = await _api.Broker.Loads.DescribeAsync(Ct)).Partitions.Count == 2 && (await _api.Broker.Loads.PlanAsync(Ct)).Planned.Count == 1);
@@ -58,7 +59,7 @@ public sealed class BalancedFleetTests : IAsyncLifetime
 
         await UntilAsync(async () => (await ListAsync()).Count(p => p is { BalancedTo: "b", Leader: "b" }) == 1);
 
-        BalanceMove made = (await _api.Broker.Loads.PlanAsync(Ct)).Made.ShouldHaveSingleItem();
+        BalanceStepInfo made = (await _api.Broker.Loads.PlanAsync(Ct)).Made.ShouldHaveSingleItem();
         (await _api.Broker.Cluster.Admin.RebalanceAsync(dryRun: false, Ct)).ShouldBeEmpty();
         (await ListAsync()).Count(p => p.BalancedTo == "b").ShouldBe(1);
         await _api.Broker.Cluster.Admin.MoveAsync(_busy[0] with { Partition = made.Partition.Partition }, "a", Ct);

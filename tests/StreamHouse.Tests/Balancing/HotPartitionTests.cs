@@ -1,5 +1,5 @@
 using StreamHouse.Broker.Elasticity.Balancing;
-using StreamHouse.Contracts.Elasticity;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
@@ -37,7 +37,7 @@ public sealed class HotPartitionTests : MeasuredServer
     {
         TopicDescription topic = await Rig.CreateTopicAsync();
         byte[] batch = KeyedBatches.Of(KeyedBatches.Keys(percentOfOne: 30), codec: codec);
-        LoadReport? report = null;
+        LoadsInfo? report = null;
         for (int interval = 0; interval < 2; interval++)
         {
             await Task.WhenAll(Enumerable.Range(0, (40_000 / batch.Length) + 1).Select(_ => AppendAsync(topic, batch)));
@@ -65,7 +65,7 @@ public sealed class HotPartitionTests : MeasuredServer
     public async Task Keys_are_sampled_from_objects_when_memory_has_no_batch()
     {
         TopicDescription topic = await Rig.CreateTopicAsync(durability: Durability.Object);
-        LoadReport? report = null;
+        LoadsInfo? report = null;
         for (int interval = 0; interval < 2; interval++)
         {
             await AppendAsync(topic, KeyedBatches.Of(KeyedBatches.Keys(percentOfOne: 60)));
@@ -85,10 +85,11 @@ public sealed class HotPartitionTests : MeasuredServer
         byte[][] batches = [.. Enumerable.Range(1, 40).Select(size => KeyedBatches.Of(["k"], valueBytes: size * 300))];
         await Task.WhenAll(batches.Select((batch, partition) => AppendAsync(topic, batch, partition)));
 
-        LoadReport report = await EndIntervalAsync();
+        LoadsInfo report = await EndIntervalAsync();
 
         report.Partitions.Select(p => p.Partition.Partition).ShouldBe(Enumerable.Range(8, 32).Reverse());
-        report.Agents.ShouldBe([new AgentLoad("unified", batches.Sum(batch => batch.Length / 30), 0, Clock.GetUtcNow())]);
+        long rate = batches.Sum(batch => batch.Length / 30);
+        report.Agents.ShouldBe([new AgentLoadInfo("unified", rate, 0, rate, Clock.GetUtcNow())]);
         (await Rig.Broker.Loads.PlanAsync(Ct)).Summary.ShouldContain("runs alone");
     }
 

@@ -1,6 +1,6 @@
 using StreamHouse.Broker.Elasticity.Balancing;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Support;
@@ -32,7 +32,7 @@ public abstract class MeasuredServer : IAsyncLifetime
         (await Rig.Append(topic, batch, partition)).Error.ShouldBe(BrokerErrorCode.None);
 
     /// <summary>Lets 30 s pass, and measures.</summary>
-    protected async Task<LoadReport> EndIntervalAsync()
+    protected async Task<LoadsInfo> EndIntervalAsync()
     {
         Clock.Advance(TimeSpan.FromSeconds(30));
         await Rig.Broker.Engine.Balance.Board.ReportAsync(Ct);
@@ -40,9 +40,9 @@ public abstract class MeasuredServer : IAsyncLifetime
     }
 
     /// <summary>Appends a batch to partition 0 in each of some intervals.</summary>
-    protected async Task<PartitionLoad> LoadAsync(TopicDescription topic, byte[] batch, int intervals)
+    protected async Task<PartitionLoadInfo> LoadAsync(TopicDescription topic, byte[] batch, int intervals)
     {
-        LoadReport? report = null;
+        LoadsInfo? report = null;
         for (int i = 0; i < intervals; i++)
         {
             await AppendAsync(topic, batch);

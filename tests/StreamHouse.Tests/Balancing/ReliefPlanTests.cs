@@ -2,9 +2,9 @@ using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Elasticity.Balancing;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Quorum.Replicas;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Cluster;
-using StreamHouse.Contracts.Elasticity;
-using StreamHouse.Contracts.Topics;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Tests.Balancing;
 
@@ -66,7 +66,7 @@ public sealed class ReliefPlanTests
     public void Leaders_of_quorum_partitions_move_to_current_voters_before_any_replica_does()
     {
         PaperFleet fleet = new PaperFleet(3).Replicate([1, 2, 3], 100, 100, 100);
-        fleet.Plan().Steps.Select(step => (step.Action, step.To)).ShouldBe([(BalanceAction.MoveLeader, "n2"), (BalanceAction.MoveLeader, "n3")]);
+        fleet.Plan().Steps.Select(step => (step.Action, step.To)).ShouldBe([(BalanceStepKind.MoveLeader, "n2"), (BalanceStepKind.MoveLeader, "n3")]);
 
         fleet.Rows[0] = fleet.Rows[0] with { Replicas = fleet.Rows[0].Replicas! with { Lagging = [2] } };
         fleet.Plan().Steps.Single(step => step.TopicName == "t0").To.ShouldBe("n3");
@@ -80,7 +80,7 @@ public sealed class ReliefPlanTests
         ReliefPlan plan = fleet.Plan();
 
         plan.Steps.ShouldNotBeEmpty();
-        plan.Steps.ShouldAllBe(step => step.Action == BalanceAction.MoveReplica);
+        plan.Steps.ShouldAllBe(step => step.Action == BalanceStepKind.MoveReplica);
         plan.Steps.SelectMany(step => new[] { step.From, step.To! }).CountBy(agent => agent).Max(count => count.Value).ShouldBe(2);
         plan.Rows.ShouldAllBe(row => row.Replicas!.Replicas.Step == MoveStep.Waiting && row.Replicas.Replicas.Wanted.Count == 3);
     }
@@ -165,5 +165,5 @@ public sealed class ReliefPlanTests
         .Replicate([1, 2, 3], 100, 100).Replicate([2, 3, 1], 100, 100).Replicate([3, 1, 2], 100, 100).Replicate([4, 5, 6], new int[6]);
 
     private static StoredStep MoveOf(Lease row, int minutesAgo) =>
-        new(1, new(BalanceAction.MovePartition, row.Partition, "t", "n2", "n1", 1, ""), default, TimeSpan.FromMinutes(minutesAgo));
+        new(1, new(BalanceStepKind.MovePartition, row.Partition, "t", "n2", "n1", 1, ""), default, TimeSpan.FromMinutes(minutesAgo));
 }

@@ -17,9 +17,9 @@ public sealed class CallTests : IDisposable
 
     private readonly LinkPort _port = new(Trust);
     private readonly NodeLinks _links = new(Trust) { ConnectTimeout = Eventually.Limit };
-    private readonly ConcurrentQueue<(TaskCompletionSource<PooledBytes> Reply, CancellationToken Cancelled)> _held = [];
+    private readonly ConcurrentQueue<(TaskCompletionSource<RentedBytes> Reply, CancellationToken Cancelled)> _held = [];
     private readonly IPEndPoint _address;
-    private CallHandler _answer = static (_, request, _) => Task.FromResult(PooledBytes.Join([request]));
+    private CallHandler _answer = static (_, request, _) => Task.FromResult(RentedBytes.Join([request]));
 
     public CallTests()
     {
@@ -45,7 +45,7 @@ public sealed class CallTests : IDisposable
             {
                 await Task.Yield();
             }
-            return PooledBytes.Join([request]);
+            return RentedBytes.Join([request]);
         };
 
         await Task.WhenAll(Enumerable.Range(0, 16).Select(seed => Task.Run(async () =>
@@ -56,7 +56,7 @@ public sealed class CallTests : IDisposable
                 byte[] request = new byte[random.Next(4) == 0 ? random.Next(2 * IncomingCalls.SmallRequestBytes) : random.Next(20)];
                 random.NextBytes(request);
                 int cut = random.Next(request.Length);
-                using PooledBytes reply = await _links.CallAsync($"{_address}", name, [request.AsMemory(..cut), request.AsMemory(cut..)], Ct);
+                using RentedBytes reply = await _links.CallAsync($"{_address}", name, [request.AsMemory(..cut), request.AsMemory(cut..)], Ct);
                 reply.Memory.Span.SequenceEqual(request).ShouldBeTrue();
             }
         })));
@@ -67,13 +67,13 @@ public sealed class CallTests : IDisposable
     {
         byte[] large = new byte[12 << 20];
         new Random(1).NextBytes(large);
-        _answer = (_, request, _) => Task.FromResult(PooledBytes.Join([request, large]));
+        _answer = (_, request, _) => Task.FromResult(RentedBytes.Join([request, large]));
 
-        Task<PooledBytes>[] calls = [.. Enumerable.Range(0, 3).Select(i => CallAsync([(byte)i]))];
+        Task<RentedBytes>[] calls = [.. Enumerable.Range(0, 3).Select(i => CallAsync([(byte)i]))];
 
         for (int i = 0; i < calls.Length; i++)
         {
-            using PooledBytes reply = await calls[i];
+            using RentedBytes reply = await calls[i];
             (reply.Memory.Span[0], reply.Memory.Span[1..].SequenceEqual(large)).ShouldBe(((byte)i, true));
         }
     }
@@ -83,10 +83,10 @@ public sealed class CallTests : IDisposable
     {
         _answer = Hold;
         using CancellationTokenSource giveUp = new();
-        Task<PooledBytes>[] calls = [.. Enumerable.Range(0, OutgoingCalls.OpenMax).Select(_ => CallAsync([], ct: giveUp.Token))];
+        Task<RentedBytes>[] calls = [.. Enumerable.Range(0, OutgoingCalls.OpenMax).Select(_ => CallAsync([], ct: giveUp.Token))];
         await Eventually.TrueAsync(() => _held.Count == calls.Length);
 
-        Task<PooledBytes> waiting = CallAsync([]);
+        Task<RentedBytes> waiting = CallAsync([]);
         await giveUp.CancelAsync();
 
         await Should.ThrowAsync<OperationCanceledException>(Task.WhenAll(calls));
@@ -102,7 +102,7 @@ public sealed class CallTests : IDisposable
     public async Task Call_whose_link_ends_has_an_unknown_outcome_and_one_without_a_link_has_had_no_effect()
     {
         _answer = Hold;
-        Task<PooledBytes> call = CallAsync([1]);
+        Task<RentedBytes> call = CallAsync([1]);
         await Eventually.TrueAsync(() => !_held.IsEmpty);
 
         _port.Dispose();
@@ -124,11 +124,11 @@ public sealed class CallTests : IDisposable
     public async Task Large_requests_share_their_memory_and_small_ones_need_none_of_it()
     {
         _answer = Hold;
-        Task<PooledBytes> alone = CallAsync(new byte[5 << 20], CallNames.StoreCopy);
+        Task<RentedBytes> alone = CallAsync(new byte[5 << 20], CallNames.StoreCopy);
         await Eventually.TrueAsync(() => _held.Count == 1);
 
         (await Should.ThrowAsync<NodeUnavailableException>(CallAsync(new byte[100_000], CallNames.StoreCopy))).HadNoEffect.ShouldBeTrue();
-        _answer = static (_, request, _) => Task.FromResult(PooledBytes.Join([request]));
+        _answer = static (_, request, _) => Task.FromResult(RentedBytes.Join([request]));
         (await CallAsync([1], CallNames.StoreCopy)).Length.ShouldBe(1);
         _held.Single().Reply.SetResult(new(0));
         await alone;
@@ -140,7 +140,7 @@ public sealed class CallTests : IDisposable
     {
         _answer = static (_, _, _) => throw new BrokerException(BrokerErrorCode.ProducerFenced, "Fenced.");
 
-        PooledBytes reply = await CallAsync([1]);
+        RentedBytes reply = await CallAsync([1]);
 
         Should.Throw<BrokerException>(() => Replies.Open(reply)).Code.ShouldBe(BrokerErrorCode.ProducerFenced);
     }
@@ -183,7 +183,7 @@ public sealed class CallTests : IDisposable
             await thawed.Task;
         };
         using CancellationTokenSource giveUp = new();
-        Task<PooledBytes> stuck = CallAsync(new byte[48 << 20], CallNames.StoreCopy, giveUp.Token);
+        Task<RentedBytes> stuck = CallAsync(new byte[48 << 20], CallNames.StoreCopy, giveUp.Token);
         (await (await frozen.Task).ReadLengthAsync(int.MaxValue)).ShouldBeGreaterThan(48 << 20);
 
         (await CallAsync([1], CallNames.ReadCopy)).Length.ShouldBe(1);
@@ -234,14 +234,14 @@ public sealed class CallTests : IDisposable
         Convert.ToHexString(await caller.ReadNoteAsync()).ShouldBe("07000000" + "01" + "00" + "2A");
     }
 
-    private Task<PooledBytes> CallAsync(byte[] request, string name = CallNames.Write, CancellationToken? ct = null) =>
+    private Task<RentedBytes> CallAsync(byte[] request, string name = CallNames.Write, CancellationToken? ct = null) =>
         _links.CallAsync($"{_address}", name, [request], ct ?? Ct);
 
     private async Task<Link> OpenAsync() => (await Trust.OpenAsync(new(_address, LinkService.Calls, [(byte)CallLane.Quick], Eventually.Limit), Ct)).Link!;
 
-    private Task<PooledBytes> Hold(string call, ReadOnlyMemory<byte> request, CancellationToken ct)
+    private Task<RentedBytes> Hold(string call, ReadOnlyMemory<byte> request, CancellationToken ct)
     {
-        TaskCompletionSource<PooledBytes> reply = new();
+        TaskCompletionSource<RentedBytes> reply = new();
         _held.Enqueue((reply, ct));
         return reply.Task;
     }

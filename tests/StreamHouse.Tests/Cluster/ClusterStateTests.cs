@@ -2,9 +2,12 @@ using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Health;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Tests.Support;
+using PartitionAssignment = StreamHouse.Contracts.Cluster.PartitionAssignment;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Tests.Cluster;
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using StreamHouse.Hosting.Clusters;
 using StreamHouse.Hosting.Engines;
+using StreamHouse.Hosting.Peers;
 using StreamHouse.Hosting.Stores;
 using StreamHouse.Replication;
 using StreamHouse.Replication.Nodes;

@@ -1,5 +1,5 @@
 using System.Text;
-using StreamHouse.Hosting.Clusters;
+using StreamHouse.Hosting.Peers;
 using StreamHouse.Hosting.Settings;
 using StreamHouse.Services.Starting;
 using StreamHouse.Tests.Sites;

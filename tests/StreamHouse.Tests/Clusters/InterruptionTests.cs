@@ -1,6 +1,7 @@
 using StreamHouse.Client;
 using StreamHouse.Hosting.Clusters;
 using StreamHouse.Hosting.Engines;
+using StreamHouse.Hosting.Peers;
 using StreamHouse.Hosting.Stores;
 using StreamHouse.Services.Starting;
 using StreamHouse.Tests.Objects;

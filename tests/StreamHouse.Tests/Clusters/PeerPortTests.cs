@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using StreamHouse.Contracts;
-using StreamHouse.Hosting.Clusters;
+using StreamHouse.Hosting.Peers;
 using StreamHouse.Hosting.Peers.Calling;
 using StreamHouse.Hosting.Peers.Release060;
 using StreamHouse.Replication;
@@ -40,7 +40,7 @@ public sealed class PeerPortTests(SharedNodes shared)
         using NodeLinks links = new(new(SecretFile.Read(shared.Nodes.Site.PathOf("secret")).DeriveKeys())) { ConnectTimeout = Eventually.Limit };
         Envelope request = new(_leader.Inside.Book.Cluster, _leader.Inside.Book.Id, ClusterJson.Write(""), Encoding.UTF8.GetBytes(call));
 
-        PooledBytes reply = await links.CallAsync(Address, CallNames.Read, request.Encode(), CancellationToken.None);
+        RentedBytes reply = await links.CallAsync(Address, CallNames.Read, request.Encode(), CancellationToken.None);
 
         BrokerException refusal = Should.Throw<BrokerException>(() => Replies.Open(reply));
         refusal.Code.ShouldBe(BrokerErrorCode.InvalidRequest);

@@ -11,7 +11,6 @@ using StreamHouse.Broker.Uploads;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
 using StreamHouse.Storage.Files;
@@ -22,6 +21,7 @@ using StreamHouse.Tests.Metrics;
 using StreamHouse.Tests.NodeLogs;
 using StreamHouse.Tests.Objects;
 using StreamHouse.Tests.Support;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Tests.Engine;
 
@@ -227,7 +227,7 @@ internal sealed class EngineRig : IAsyncDisposable
     private static async Task<T> OffSharedThreadAsync<T>(Task<T> call)
     {
         T result = await call;
-        await SharedThread.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         return result;
     }
 

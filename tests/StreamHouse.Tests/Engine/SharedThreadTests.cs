@@ -8,7 +8,6 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Queues;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
 using StreamHouse.Hosting.Clusters;
@@ -17,6 +16,7 @@ using StreamHouse.Tests.Groups;
 using StreamHouse.Tests.Queues;
 using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Tests.Engine;
 
@@ -130,13 +130,13 @@ public sealed class SharedThreadTests
         {
             if (name == "WriteQueuesAsync" && accepted is not null)
             {
-                secondWrite.TrySetResult(SharedThread.IsCurrent);
+                secondWrite.TrySetResult(CurrentWork.MustBeShort);
             }
-            else if (name == "WriteQueuesAsync" && SharedThread.IsCurrent)
+            else if (name == "WriteQueuesAsync" && CurrentWork.MustBeShort)
             {
-                SharedThread.MarkLoop(false);
+                SharedThread.Role = ThreadRole.None;
                 accepted = rig.SettleAsync(AcknowledgeType.Accept, held);
-                SharedThread.MarkLoop(true);
+                SharedThread.Role = ThreadRole.Loop;
             }
         };
 
@@ -156,7 +156,7 @@ public sealed class SharedThreadTests
         string folder = TestSite.CreateFolder();
         await using (SqliteMetadataFile file = new(options: new() { Path = Path.Combine(folder, "metadata.db") }, TimeProvider.System))
         {
-            (await OnLoopAsync(() => file.ReadAsync(static _ => SharedThread.IsCurrent, Ct))).ShouldBeFalse();
+            (await OnLoopAsync(() => file.ReadAsync(static _ => CurrentWork.MustBeShort, Ct))).ShouldBeFalse();
         }
         Directory.Delete(folder, recursive: true);
     }
@@ -254,7 +254,7 @@ public sealed class SharedThreadTests
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
         {
             // Properties only read memory.
-            bool isShared = !targetMethod!.IsSpecialName && SharedThread.IsCurrent;
+            bool isShared = !targetMethod!.IsSpecialName && CurrentWork.MustBeShort;
             Calls.AddOrUpdate(targetMethod.Name, isShared, (_, was) => was || isShared);
             return targetMethod.Invoke(Inner ?? throw new IOException("The rig lacks this port."), BindingFlags.DoNotWrapExceptions, null, args, null);
         }
@@ -268,7 +268,7 @@ public sealed class SharedThreadTests
 
         public Task<bool> TryCatchUpAsync()
         {
-            calls[nameof(TryCatchUpAsync)] = SharedThread.IsCurrent;
+            calls[nameof(TryCatchUpAsync)] = CurrentWork.MustBeShort;
             return Task.FromResult(true);
         }
     }
@@ -277,11 +277,11 @@ public sealed class SharedThreadTests
     {
         public override void Post(SendOrPostCallback d, object? state) => ThreadPool.QueueUserWorkItem(_ =>
         {
-            SharedThread.MarkLoop(true);
+            SharedThread.Role = ThreadRole.Loop;
             SetSynchronizationContext(this);
             d(state);
             SetSynchronizationContext(null);
-            SharedThread.MarkLoop(false);
+            SharedThread.Role = ThreadRole.None;
         });
     }
 }

@@ -2,6 +2,7 @@ using StreamHouse.Broker.Groups;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
 
 namespace StreamHouse.Tests.Groups;
 

@@ -187,7 +187,7 @@ public sealed class GroupShardTests : IAsyncLifetime
         process.Broker.Topics.List().ShouldHaveSingleItem().Name.ShouldBe("t");
         (process.Broker.Server.Status.Topics, process.Broker.Server.Status.Partitions).ShouldBe((1, 1));
         ClusterReport report = await process.Broker.Cluster.Admin.DescribeAsync(Ct);
-        (report.Partitions, report.Agents.Single().Partitions.Single()).ShouldBe((1, new NamedPartition("t", 0)));
+        (report.Partitions, report.Agents.Single().Partitions.Single()).ShouldBe((1, new StreamHouse.Client.TopicPartition("t", 0)));
         (await process.Broker.Cluster.Admin.RebalanceAsync(dryRun: true, Ct)).ShouldBeEmpty();
         string hidden = (await _rig.Store.ListTopicsAsync(Ct)).Single(t => t.Name != "t").Name;
         process.Broker.Topics.Find(hidden).ShouldBeNull();

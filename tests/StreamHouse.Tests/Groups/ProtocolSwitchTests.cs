@@ -2,6 +2,7 @@ using StreamHouse.Broker.Groups;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
 
 namespace StreamHouse.Tests.Groups;
 
@@ -150,7 +151,7 @@ public sealed class ProtocolSwitchTests : IAsyncDisposable
         Protocols = [new(Cooperative, (byte[])[0, 1, .. ConsumerProtocol.WriteSubscription(["t"])[2..], .. Assignment([.. owned])[2..^4]])],
     };
 
-    private static byte[] Assignment(params int[] partitions) => ConsumerProtocol.WriteAssignment([new TopicAssignment(default, "t", partitions)]);
+    private static byte[] Assignment(params int[] partitions) => ConsumerProtocol.WriteAssignment([("t", [.. partitions])]);
 
     private Task<JoinResult> JoinAsync(JoinRequest request) => _rig.Coordinator.JoinAsync(request, default).Soon();
 

@@ -4,6 +4,7 @@ using StreamHouse.Broker;
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Groups;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Cluster;
@@ -16,6 +17,8 @@ using StreamHouse.Contracts.Transactions;
 using StreamHouse.Records;
 using StreamHouse.Storage.Files;
 using StreamHouse.Tests.Groups;
+using ReadConsistency = StreamHouse.Contracts.Partitions.ReadConsistency;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Tests.Http;
 
@@ -292,7 +295,7 @@ internal sealed class MemoryBroker : IBroker, ITopicCatalog, ITopicAdmin, IParti
 
     public Task<BrokerUsage> MeasureUsageAsync(CancellationToken ct) => Task.FromResult(new BrokerUsage(0, 0, 0, default));
 
-    public Task<CostReport> MeasureCostAsync(int hours, CancellationToken ct) => Task.FromResult(new CostReport(default, default, "USD", []));
+    public Task<CostInfo> MeasureCostAsync(int hours, CancellationToken ct) => Task.FromResult(new CostInfo(default, default, "USD", []));
 
     public Task<HealthReport> CheckHealthAsync(CancellationToken ct)
     {

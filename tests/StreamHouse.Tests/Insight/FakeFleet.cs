@@ -1,12 +1,15 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Insight;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Topics;
 using StreamHouse.Hosting.Peers;
 using StreamHouse.Services.Insight;
 using StreamHouse.Tests.Support;
+using ClusterEvent = StreamHouse.Contracts.Cluster.ClusterEvent;
+using LaggingGroup = StreamHouse.Contracts.Insight.LaggingGroup;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Tests.Insight;
 

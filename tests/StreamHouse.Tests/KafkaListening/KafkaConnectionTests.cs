@@ -2,7 +2,6 @@ using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Contracts.Buffers;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.FrontEnds.Kafka.Clients;
 using StreamHouse.FrontEnds.Kafka.Connections;
@@ -14,6 +13,7 @@ using StreamHouse.Kafka.Messages;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Tests.Security;
 using StreamHouse.Tests.Support;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Tests.KafkaListening;
 
@@ -88,9 +88,9 @@ public sealed class KafkaConnectionTests
 
         Task served = await Task.Run<Task>(() =>
         {
-            SharedThread.MarkLoop(true);
+            SharedThread.Role = ThreadRole.Loop;
             Task running = new KafkaConnection(transport, client, services).RunAsync();
-            SharedThread.MarkLoop(false);
+            SharedThread.Role = ThreadRole.None;
             return running;
         });
         await transport.Sending.Task.WaitAsync(Eventually.Limit, TestContext.Current.CancellationToken);
@@ -107,7 +107,7 @@ public sealed class KafkaConnectionTests
 
         public override PendingReply Begin(in RequestFrame frame)
         {
-            OnLoop.Add(SharedThread.IsCurrent);
+            OnLoop.Add(CurrentWork.MustBeShort);
             time.Advance(TimeSpan.FromMicroseconds(400));
             return TypedReply.Of(new ApiVersionsResponse(), frame, metrics);
         }

@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Tests.Engine;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Tests.KafkaListening;
 
@@ -34,14 +34,14 @@ public sealed class LogThreadTests : IAsyncLifetime
             {
                 Interlocked.Increment(ref _requests);
             }
-            else if (instrument.Name == "streamhouse.kafka.traffic" && SyncingThread.IsCurrent)
+            else if (instrument.Name == "streamhouse.kafka.traffic" && SharedThread.Role == ThreadRole.Syncing)
             {
                 _onSent?.Invoke();
             }
         });
         _meters.SetMeasurementEventCallback<double>((instrument, _, tags, _) =>
         {
-            if (instrument.Name == "streamhouse.kafka.duration" && SyncingThread.IsCurrent && tags[0].Value is "find_coordinator")
+            if (instrument.Name == "streamhouse.kafka.duration" && SharedThread.Role == ThreadRole.Syncing && tags[0].Value is "find_coordinator")
             {
                 _hasEncodedCoordinators = true;
             }

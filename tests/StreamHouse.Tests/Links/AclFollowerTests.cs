@@ -1,5 +1,6 @@
 using System.Reflection;
 using Microsoft.Extensions.Logging.Abstractions;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Services.Security;
@@ -13,11 +14,11 @@ namespace StreamHouse.Tests.Links;
 /// <summary>An ACL is written as <c>+alice Read Topic orders</c>. A minus denies, and <c>...</c> ends a prefix.</summary>
 public sealed class AclFollowerTests : IAsyncDisposable
 {
-    private static readonly MirrorStatus Orders = new("copy", "east", "orders", MirrorState.Copying, null, []) { CopiesAcls = true, Groups = ".*" };
+    private static readonly MirrorInfo Orders = new("copy", "east", "orders", MirroringState.Copying, null) { CopiesAcls = true, Groups = ".*" };
 
     private readonly MemoryAccessStore _store = new();
     private readonly AccessControl _access;
-    private MirrorStatus[] _mirrors = [Orders];
+    private MirrorInfo[] _mirrors = [Orders];
 
     public AclFollowerTests() => _access = TestAccess.Create(new SecurityOptions { Logins = true }, _store);
 
@@ -120,12 +121,12 @@ public sealed class AclFollowerTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData(MirrorState.Paused)]
-    [InlineData(MirrorState.Promoting)]
-    [InlineData(MirrorState.Promoted)]
-    public async Task A_mirror_that_has_stopped_keeps_its_acls_also_those_that_it_shares(MirrorState state)
+    [InlineData(MirroringState.Paused)]
+    [InlineData(MirroringState.Promoting)]
+    [InlineData(MirroringState.Promoted)]
+    public async Task A_mirror_that_has_stopped_keeps_its_acls_also_those_that_it_shares(MirroringState state)
     {
-        MirrorStatus other = Orders with { Topic = "other", Source = "other" };
+        MirrorInfo other = Orders with { Topic = "other", Source = "other" };
         _mirrors = [Orders, other, Orders with { Topic = "unasked", CopiesAcls = false }, Orders with { Topic = "far", Link = "west" }];
         await FollowAsync("+a Read Topic *", "+a Read Group billing");
 
@@ -172,7 +173,7 @@ public sealed class AclFollowerTests : IAsyncDisposable
 
         await FollowAsync(() =>
         {
-            _mirrors = [Orders with { State = MirrorState.Promoted }];
+            _mirrors = [Orders with { State = MirroringState.Promoted }];
             return Task.FromResult<IReadOnlyList<SourceAcl>?>([]);
         });
 
@@ -207,7 +208,7 @@ public sealed class AclFollowerTests : IAsyncDisposable
     {
         IMirrors mirrors = DispatchProxy.Create<IMirrors, ScriptedMirrors>();
         ((ScriptedMirrors)mirrors).Answer = method =>
-            method == nameof(IMirrors.DescribeAsync) ? Task.FromResult(new MirrorOverview([], _mirrors, [], [])) : read();
+            method == nameof(IMirrors.DescribeAsync) ? Task.FromResult(new MirrorsInfo([], _mirrors, [], [])) : read();
         return new AclFollower(mirrors, server ?? _access, NullLogger.Instance).FollowAsync("East", Ct);
     }
 

@@ -1,8 +1,9 @@
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Cluster;
-using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Storage.Metadata;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Tests.Metadata;
 
@@ -122,7 +123,7 @@ public abstract class BalanceStoreContract : MetadataStoreContract
     public async Task The_history_is_bounded_and_lists_recent_steps_beyond_the_count()
     {
         BalancePlan plan = await PlanAsync() with { Rows = [] };
-        BalanceStep refused = plan.Steps[0] with { Action = BalanceAction.SplitTopic, To = null, Refusal = "It is compacted." };
+        BalanceStep refused = plan.Steps[0] with { Action = BalanceStepKind.SplitTopic, To = null, Refusal = "It is compacted." };
         await Store.StorePlanAsync(plan with { Steps = [.. Enumerable.Repeat(refused, BalanceSql.StepsMax)] }, Ct);
         Clock.Advance(TimeSpan.FromMinutes(11));
         await Store.StorePlanAsync(plan with { After = BalanceSql.StepsMax }, Ct);
@@ -141,7 +142,7 @@ public abstract class BalanceStoreContract : MetadataStoreContract
         Lease[] rows = await LedPartitionsAsync(2);
         return new BalancePlan(
             "", Me, new(shard.Partition, shard.Epoch), After: 0,
-            [.. rows.Select(row => new BalanceStep(BalanceAction.MovePartition, row.Partition, "led", "a", "b", 1000, "'a' is overloaded."))],
+            [.. rows.Select(row => new BalanceStep(BalanceStepKind.MovePartition, row.Partition, "led", "a", "b", 1000, "'a' is overloaded."))],
             [.. rows.Select(row => new BalancedRow(new(row.Partition, row.Epoch), "b", null))]);
     }
 }

@@ -1,6 +1,6 @@
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Recovery;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Tests.Metadata;
@@ -85,7 +85,7 @@ public abstract class HoldStoreContract : MetadataStoreContract
     {
         var hold = Guid.NewGuid();
         long number = await Store.BeginCheckpointAsync(hold, Ct);
-        (await Store.CompleteCheckpointAsync(hold, new CheckpointEntry("name", Clock.GetUtcNow(), 1, 1), new("a", "b", "c"), version, Ct)).ShouldBeTrue();
+        (await Store.CompleteCheckpointAsync(hold, new CheckpointInfo("name", Clock.GetUtcNow(), 1, 1), new("a", "b", "c"), version, Ct)).ShouldBeTrue();
         return number;
     }
 }

@@ -1,9 +1,10 @@
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
-using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
+using GroupOffset = StreamHouse.Contracts.Groups.GroupOffset;
 
 namespace StreamHouse.Tests.Metadata;
 
@@ -146,7 +147,7 @@ public abstract class MirrorStoreContract : MetadataStoreContract
     {
         (StoredMirror mirror, Lease lease) = await CreateMirrorAsync();
         DateTimeOffset at = DateTimeOffset.FromUnixTimeMilliseconds(1234);
-        LinkReport report = new(new(lease.Partition, lease.Epoch), "east", MirrorState.Behind, 1, 2, at, at, "why");
+        LinkReport report = new(new(lease.Partition, lease.Epoch), "east", MirroringState.Behind, 1, 2, at, at, "why");
         await Store.StoreLinkProgressAsync(Me, [report with { Problem = null }], [new(report.Lease, 1, 2, at)], Ct);
         await Store.StoreLinkProgressAsync(Me, [report], [new(report.Lease, 3, 4, at)], Ct);
         await Store.StoreLinkProgressAsync(Id(2), [report with { Offset = 9 }], [new(report.Lease, 9, 9, at)], Ct);

@@ -1,5 +1,5 @@
 using StreamHouse.Broker.Metadata;
-using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 
@@ -34,7 +34,7 @@ public abstract class UsageStoreContract : MetadataStoreContract
         (recent.To - recent.From).TotalHours.ShouldBeInRange(2, 3);
         (await Store.ReadUsageAsync(null, 3, Ct)).Topics[0].Usage.Gets.ShouldBe(4);
 
-        Clock.Advance(TimeSpan.FromHours(CostReport.HoursMax));
+        Clock.Advance(TimeSpan.FromHours(IServerInfo.CostHoursMax));
         await ReportAsync(topic, 1, 3);
         (await Store.ReadUsageAsync(null, 10_000, Ct)).Topics[0].Usage.Gets.ShouldBe(4);
     }
@@ -43,7 +43,7 @@ public abstract class UsageStoreContract : MetadataStoreContract
     public async Task Old_counts_are_removed_although_no_report_follows()
     {
         await ReportAsync((await CreateTopicAsync()).Id, 1, 1);
-        Clock.Advance(TimeSpan.FromHours(CostReport.HoursMax));
+        Clock.Advance(TimeSpan.FromHours(IServerInfo.CostHoursMax));
         await Store.PruneAsync(100, Ct);
         (await CountAsync()).ShouldBe(2);
 

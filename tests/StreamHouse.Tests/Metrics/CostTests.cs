@@ -2,8 +2,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Monitoring;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Storage.Objects;
 using StreamHouse.Tests.Engine;
@@ -30,7 +30,7 @@ public sealed class CostTests
         await rig.ReadAllAsync(small);
         await rig.ReadAllAsync(small);
 
-        CostReport report = await rig.Broker.Server.MeasureCostAsync(1, Ct);
+        CostInfo report = await rig.Broker.Server.MeasureCostAsync(1, Ct);
 
         long batch = EngineRig.Batch(["x"]).Length;
         report.Topics.Select(t => (t.Topic, t.Puts, t.Gets, t.StoredBytes)).ShouldBe([("large", 0.75, 0, 3 * batch), ("small", 0.25, 1, batch)]);
@@ -49,7 +49,7 @@ public sealed class CostTests
         rig.Metrics.Usage.CountCrossZone(topic.Id, 1 << 30);
         clock.JumpWallClock(TimeSpan.FromHours(1));
 
-        TopicCost cost = (await rig.Broker.Server.MeasureCostAsync(24, Ct)).Topics.ShouldHaveSingleItem();
+        TopicCostInfo cost = (await rig.Broker.Server.MeasureCostAsync(24, Ct)).Topics.ShouldHaveSingleItem();
 
         cost.Monthly.Puts.ShouldBe(720 * 2, 1e-6);
         cost.Monthly.Gets.ShouldBe(720 * 3, 1e-6);

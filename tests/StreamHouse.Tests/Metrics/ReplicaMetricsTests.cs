@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Services.Metrics;
@@ -41,11 +42,11 @@ public sealed class ReplicaMetricsTests
             ],
             ignoreOrder: true);
 
-        ReplicatedPartition Partition(int number) => new(topic, number, new(
-            [On("a", ReplicaRole.Leader, 0), On("b", ReplicaRole.Follower, 0), On("c", ReplicaRole.Follower, number == 9000 ? 70 : 0)],
+        PartitionWithReplicas Partition(int number) => new(topic, number, new(
+            [On("a", PartitionRole.Leader, 0), On("b", PartitionRole.Follower, 0), On("c", PartitionRole.Follower, number == 9000 ? 70 : 0)],
             number < 5 ? MoveStep.Copying : MoveStep.None));
 
-        static ReplicaInfo On(string agent, ReplicaRole role, long lag) =>
+        static ReplicaInfo On(string agent, PartitionRole role, long lag) =>
             new(new(agent[0], agent, agent[0], $"zone-{agent}", ""), role, IsInSync: lag == 0) { LagRecords = lag };
     }
 }

@@ -1,11 +1,14 @@
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Quorum.Replicas;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Services.Insight;
 using static StreamHouse.Tests.Nodes.ScriptedNodes;
+using NodeSeat = StreamHouse.Contracts.Cluster.NodeSeat;
+using NodeState = StreamHouse.Contracts.Cluster.NodeState;
 
 namespace StreamHouse.Tests.Nodes;
 

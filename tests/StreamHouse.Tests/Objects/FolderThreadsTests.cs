@@ -1,5 +1,5 @@
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Storage.Objects;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Tests.Objects;
 
@@ -11,7 +11,7 @@ public sealed class FolderThreadsTests
         using FolderThreads threads = new("disk", 1, 4);
         using ManualResetEventSlim mayEnd = new();
         Task<string?> brief, other;
-        using (BriefCaller.Begin())
+        using (CurrentWork.ResumeBriefly())
         {
             brief = CallAsync();
         }
@@ -26,7 +26,7 @@ public sealed class FolderThreadsTests
         {
             await threads.RunAsync(() => mayEnd.Wait(Eventually.Limit), Ct).ConfigureAwait(false);
             string? name = Thread.CurrentThread.Name;
-            await SharedThread.LeaveAsync();
+            await CurrentWork.MayBeLongAsync();
             Thread.CurrentThread.Name.ShouldNotBe("disk-0");
             return name;
         }

@@ -121,10 +121,10 @@ public sealed class ParkedObjectTests : INodeLinks
             .Select(found => found.Key).ShouldBe(keys[..3]);
     }
 
-    async Task<PooledBytes> INodeLinks.CallAsync(string address, string call, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct)
+    async Task<RentedBytes> INodeLinks.CallAsync(string address, string call, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct)
     {
         int holder = address[0] - '0';
-        using var joined = PooledBytes.Join(request);
+        using var joined = RentedBytes.Join(request);
         return _silent.Contains(holder)
             ? throw new NodeUnavailableException("The holder is silent.")
             : await new HolderFiles(_files[holder], _ => !_full.Contains(holder)).AnswerAsync(call, joined.Memory, ct);

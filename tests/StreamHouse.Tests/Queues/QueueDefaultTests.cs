@@ -1,4 +1,5 @@
 using System.Net;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Recovery;
@@ -216,7 +217,7 @@ public sealed class QueueDefaultTests
         QueueRig q = new(rig);
         await CreateAsync(q, settings: Ordered);
         await q.SendAsync("a1 a2");
-        CheckpointEntry checkpoint = await rig.Broker.Recovery!.CreateCheckpointAsync(Ct);
+        CheckpointInfo checkpoint = await rig.Broker.Recovery!.CreateCheckpointAsync(Ct);
         await (kind == BranchKind.Undelete ? rig.Broker.TopicAdmin.DeleteAsync(q.Topic.Id, Ct) : q.Queues.RemoveAsync("g", q.Topic.Id, Ct));
         rig.Broker.Cluster.Settings.Groups.RowsOf("g").ShouldBeEmpty();
 

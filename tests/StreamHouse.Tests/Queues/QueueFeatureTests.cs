@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Topics;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Recovery;
 using StreamHouse.Records.Partitioning;
@@ -27,7 +28,7 @@ public sealed class QueueFeatureTests
         await q.SettleAsync(Release, taken[0]);
         await q.SettleAsync(Accept, taken[1]);
         await q.SettleAsync(Reject, taken[2]);
-        CheckpointEntry checkpoint = await rig.Broker.Recovery!.CreateCheckpointAsync(Ct);
+        CheckpointInfo checkpoint = await rig.Broker.Recovery!.CreateCheckpointAsync(Ct);
         await q.SettleAsync(Accept, await q.ExpectAsync("a#2", max: 1));
         await (kind == BranchKind.Undelete ? rig.Broker.TopicAdmin.DeleteAsync(q.Topic.Id, Ct) : q.Queues.DeleteAsync("g", null, Ct));
 

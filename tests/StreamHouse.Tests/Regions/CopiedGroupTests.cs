@@ -1,10 +1,12 @@
 using StreamHouse.Broker.Mirroring.Links;
 using StreamHouse.Broker.Mirroring.Mirrors;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Queues;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Tests.Queues;
 
@@ -199,11 +201,11 @@ public sealed class CopiedGroupTests : MirrorRig
     }
 
     [Theory]
-    [InlineData(15, 15, 20, MirrorState.Copying)]
-    [InlineData(15, 15, 15, MirrorState.Copying)]
-    [InlineData(14, 15, 20, MirrorState.Behind)]
-    [InlineData(15, 10, 20, MirrorState.Behind)]
-    public async Task Mirror_goes_on_after_deleted_records_if_all_groups_have_passed_them(long there, long here, int end, MirrorState state)
+    [InlineData(15, 15, 20, MirroringState.Copying)]
+    [InlineData(15, 15, 15, MirroringState.Copying)]
+    [InlineData(14, 15, 20, MirroringState.Behind)]
+    [InlineData(15, 10, 20, MirroringState.Behind)]
+    public async Task Mirror_goes_on_after_deleted_records_if_all_groups_have_passed_them(long there, long here, int end, MirroringState state)
     {
         await CreateAsync();
         await CommitAsync("local", here);
@@ -211,15 +213,15 @@ public sealed class CopiedGroupTests : MirrorRig
 
         Show(15, end);
 
-        (await UntilAsync(m => m.State == MirrorState.Behind || (m.Partitions[0].Offset == end && Rig.Status(Topic).LogStartOffset == 15))).State
+        (await UntilAsync(m => m.State == MirroringState.Behind || (m.Partitions[0].Offset == end && Rig.Status(Topic).LogStartOffset == 15))).State
             .ShouldBe(state);
     }
 
     [Theory]
-    [InlineData(12, 20, MirrorState.Behind, 12, 1)]
-    [InlineData(2, 5, MirrorState.Diverged, 2, 1)]
+    [InlineData(12, 20, MirroringState.Behind, 12, 1)]
+    [InlineData(2, 5, MirroringState.Diverged, 2, 1)]
     public async Task Reset_refuses_a_running_group_and_moves_no_offset_past_an_unread_record(
-        int start, int end, MirrorState state, long kept, int warnings)
+        int start, int end, MirroringState state, long kept, int warnings)
     {
         await CreateAsync();
         await CommitAsync("local", 8);
@@ -233,7 +235,7 @@ public sealed class CopiedGroupTests : MirrorRig
 
         ((await ResetAsync()).Mirror.Warnings.Count, await OffsetAsync("local")).ShouldBe((warnings, kept));
 
-        Task<MirrorRestart> ResetAsync() => Mirrors.ResetAsync("t", _ => Task.CompletedTask, Ct);
+        Task<MirrorRestartInfo> ResetAsync() => Mirrors.ResetAsync("t", _ => Task.CompletedTask, Ct);
     }
 
     [Fact]
@@ -272,7 +274,7 @@ public sealed class CopiedGroupTests : MirrorRig
         Show(start, 4);
         Source.Commits[("moved", "t")] = 3;
 
-        MirrorRestart back = await Mirrors.FailBackAsync(new MirrorRequest("east") { Topic = "t" }, _ => Task.CompletedTask, Ct);
+        MirrorRestartInfo back = await Mirrors.FailBackAsync(new MirrorRequest("east") { Topic = "t" }, _ => Task.CompletedTask, Ct);
 
         await UntilOffsetAsync("moved", 3);
         (back.Branch is not null, await OffsetAsync("local")).ShouldBe((hasBranch, kept));
@@ -299,7 +301,7 @@ public sealed class CopiedGroupTests : MirrorRig
         Set((TopicConfig.SealedName, "false"), (LinkFacts.MirrorOf, $"{Topic.Id}"), (LinkFacts.PromotedOffsets, "0:2:-1"));
         Show(0, 4);
 
-        MirrorRestart back = await Mirrors.FailBackAsync(new MirrorRequest("east") { Topic = "t" }, _ => Task.CompletedTask, Ct);
+        MirrorRestartInfo back = await Mirrors.FailBackAsync(new MirrorRequest("east") { Topic = "t" }, _ => Task.CompletedTask, Ct);
 
         (await OffsetAsync("local")).ShouldBe(kept);
         back.Mirror.Warnings.Count(w => w.EndsWith("start again at the log start: 0.", StringComparison.Ordinal)).ShouldBe(kept == 0 ? 1 : 0);
@@ -317,7 +319,7 @@ public sealed class CopiedGroupTests : MirrorRig
 
         await Mirrors.FailBackAsync(new MirrorRequest("east") { Topic = "t" }, _ => Task.CompletedTask, Ct);
 
-        await UntilAsync(m => m is { State: MirrorState.Copying, Partitions: [{ Offset: 4 }] });
+        await UntilAsync(m => m is { State: MirroringState.Copying, Partitions: [{ Offset: 4 }] });
     }
 
     [Theory]
@@ -329,7 +331,7 @@ public sealed class CopiedGroupTests : MirrorRig
         await Rig.AppendAsync(Topic, "v", "v", "other");
         Set((TopicConfig.SealedName, "false"), (LinkFacts.MirrorOf, $"{Topic.Id}"), (LinkFacts.PromotedOffsets, $"0:{promotedAt}:-1"));
 
-        MirrorRestart back = await Mirrors.FailBackAsync(new MirrorRequest("east") { Topic = "t" }, _ => Task.CompletedTask, Ct);
+        MirrorRestartInfo back = await Mirrors.FailBackAsync(new MirrorRequest("east") { Topic = "t" }, _ => Task.CompletedTask, Ct);
 
         (back.Branch, back.StrayOffsets).ShouldBe(("t.diverged", 3));
         back.Mirror.Warnings.ShouldHaveSingleItem().ShouldEndWith("below the promotion: 0.");

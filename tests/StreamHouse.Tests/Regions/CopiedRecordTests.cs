@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Lifecycle;
 using StreamHouse.Broker.Mirroring.Links;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
@@ -63,7 +64,7 @@ public sealed class CopiedRecordTests : MirrorRig
         await UntilProblemAsync("only 1 partitions at the source. If that lasts, reset the mirror.");
         await Mirrors.ResetAsync("t", _ => Task.CompletedTask, Ct);
 
-        (await UntilAsync(m => m.State == MirrorState.Copying)).Partitions.Count.ShouldBe(1);
+        (await UntilAsync(m => m.State == MirroringState.Copying)).Partitions.Count.ShouldBe(1);
     }
 
     [Fact]
@@ -95,7 +96,7 @@ public sealed class CopiedRecordTests : MirrorRig
         await UntilOffsetAsync("billing", 4);
         await Rig.TierAsync(Topic);
         await Rig.RestartAsync(() => Task.Run(() => Clock.Shift(TimeSpan.FromMinutes(1))));
-        await UntilAsync(m => m.State == MirrorState.Copying);
+        await UntilAsync(m => m.State == MirroringState.Copying);
 
         string warning = (await PromoteAsync(promotion)).Warnings.ShouldHaveSingleItem();
 
@@ -116,7 +117,7 @@ public sealed class CopiedRecordTests : MirrorRig
 
         Source.Show(0, 13, At(12));
 
-        (await UntilAsync(m => m.State == MirrorState.Behind)).Problem!.ShouldContain("raise delete.retention.ms at the source");
+        (await UntilAsync(m => m.State == MirroringState.Behind)).Problem!.ShouldContain("raise delete.retention.ms at the source");
     }
 
     [Fact]
@@ -131,7 +132,7 @@ public sealed class CopiedRecordTests : MirrorRig
         Source.EpochEnd = new RemoteOffset(50, Epoch: 0);
         await Rig.RestartAsync();
 
-        (await UntilAsync(m => m.State == MirrorState.Diverged)).Problem!.ShouldContain("lost copied records, or compaction has emptied");
+        (await UntilAsync(m => m.State == MirroringState.Diverged)).Problem!.ShouldContain("lost copied records, or compaction has emptied");
     }
 
     [Theory]

@@ -3,6 +3,7 @@ using System.Text;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Mirroring.Links;
 using StreamHouse.Broker.Producers;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
@@ -57,7 +58,7 @@ public sealed class CopierTests : IAsyncLifetime
         await CreateAsync(Durability.Local, 5);
 
         (await ReadAsync()).ShouldBe(["0:a", "1:b", "3:c", "4:d"]);
-        (await StoppedAsync(MirrorState.Failed)).ShouldContain("4 to 5 after offset 4");
+        (await StoppedAsync(MirroringState.Failed)).ShouldContain("4 to 5 after offset 4");
     }
 
     [Fact]
@@ -94,17 +95,17 @@ public sealed class CopierTests : IAsyncLifetime
         _source.Show(0, 2, At(0, "a"), bad);
         await CreateAsync(Durability.Local, 1);
 
-        (await StoppedAsync(MirrorState.Failed)).ShouldContain(reason);
+        (await StoppedAsync(MirroringState.Failed)).ShouldContain(reason);
         _source.Show(0, 2, At(0, "a"), At(1, "b"));
         await _rig.Broker.Mirrors.ResumeAsync("t", Ct);
         await Eventually.TrueAsync(() => _rig.Status(Topic).HighWatermark == 2);
     }
 
     [Theory]
-    [InlineData(5, 6, MirrorState.Behind, "deleted the offsets 2 to 4")]
-    [InlineData(0, 1, MirrorState.Diverged, "ends at offset 1, but the mirror at 2")]
+    [InlineData(5, 6, MirroringState.Behind, "deleted the offsets 2 to 4")]
+    [InlineData(0, 1, MirroringState.Diverged, "ends at offset 1, but the mirror at 2")]
     public async Task Mirror_outside_its_source_stays_stopped_after_a_restart_and_can_only_be_forced(
-        long start, long end, MirrorState state, string reason)
+        long start, long end, MirroringState state, string reason)
     {
         _source.Show(0, 2, At(0, "a", "b"));
         await CreateAsync(Durability.Local, 2);
@@ -121,12 +122,12 @@ public sealed class CopierTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("other record", MirrorState.Diverged)]
-    [InlineData("marker", MirrorState.Diverged)]
-    [InlineData("rewritten batch", MirrorState.Copying)]
-    [InlineData("compacted", MirrorState.Copying)]
-    [InlineData("expired", MirrorState.Copying)]
-    public async Task Last_record_tells_a_copy_of_the_source_from_its_cleanup(string change, MirrorState state)
+    [InlineData("other record", MirroringState.Diverged)]
+    [InlineData("marker", MirroringState.Diverged)]
+    [InlineData("rewritten batch", MirroringState.Copying)]
+    [InlineData("compacted", MirroringState.Copying)]
+    [InlineData("expired", MirroringState.Copying)]
+    public async Task Last_record_tells_a_copy_of_the_source_from_its_cleanup(string change, MirroringState state)
     {
         _source.Show(0, 3, At(0, "a", "b"), Marker(2, 7));
         await CreateAsync(Durability.Object, 3);
@@ -141,18 +142,18 @@ public sealed class CopierTests : IAsyncLifetime
         };
         await _rig.RestartAsync(() => Task.Run(() => _source.Show(change == "expired" ? 3 : 0, 4, [.. now, Marker(2, 7), At(3, "c")])));
 
-        await Eventually.TrueAsync(async () => (await StatusAsync()).State == MirrorState.Diverged || _rig.Status(Topic).HighWatermark == 4);
+        await Eventually.TrueAsync(async () => (await StatusAsync()).State == MirroringState.Diverged || _rig.Status(Topic).HighWatermark == 4);
         (_rig.Status(Topic).LogEndOffset, (await StatusAsync()).Problem?.Contains("another record at offset 1") ?? false)
-            .ShouldBe(state == MirrorState.Diverged ? (3, true) : (4, false));
+            .ShouldBe(state == MirroringState.Diverged ? (3, true) : (4, false));
     }
 
     [Theory]
-    [InlineData("aborted", MirrorState.Copying)]
-    [InlineData("removed", MirrorState.Copying)]
-    [InlineData("committed", MirrorState.Diverged)]
-    [InlineData("aborted", MirrorState.Copying, false)]
-    [InlineData("committed", MirrorState.Diverged, false)]
-    public async Task Source_must_have_no_committed_record_in_the_gap_after_the_last_one(string last, MirrorState state, bool hasRecord = true)
+    [InlineData("aborted", MirroringState.Copying)]
+    [InlineData("removed", MirroringState.Copying)]
+    [InlineData("committed", MirroringState.Diverged)]
+    [InlineData("aborted", MirroringState.Copying, false)]
+    [InlineData("committed", MirroringState.Diverged, false)]
+    public async Task Source_must_have_no_committed_record_in_the_gap_after_the_last_one(string last, MirroringState state, bool hasRecord = true)
     {
         byte[][] log = [hasRecord ? At(0, "a") : Abort(0), Transactional(1, 7, "x"), Abort(2), Transactional(3, 7, "y"), Abort(4)];
         _source.Aborted = [new(7, 1), new(7, 3)];
@@ -165,16 +166,16 @@ public sealed class CopierTests : IAsyncLifetime
             _source.Show(0, 6, [.. now, At(5, "b")]);
         }));
 
-        await Eventually.TrueAsync(async () => (await StatusAsync()).State == MirrorState.Diverged || _rig.Status(Topic).HighWatermark == 6);
-        _rig.Status(Topic).LogEndOffset.ShouldBe(state == MirrorState.Diverged ? 5 : 6);
+        await Eventually.TrueAsync(async () => (await StatusAsync()).State == MirroringState.Diverged || _rig.Status(Topic).HighWatermark == 6);
+        _rig.Status(Topic).LogEndOffset.ShouldBe(state == MirroringState.Diverged ? 5 : 6);
 
         static byte[] Abort(long offset) => Marker(offset, 7, ControlRecordType.Abort);
     }
 
     [Theory]
-    [InlineData("86400000", "1", MirrorState.Behind, 1)]
-    [InlineData("1", "86400000", MirrorState.Copying, 6)]
-    public async Task Gap_after_a_pause_is_judged_by_the_present_settings_of_the_source(string before, string after, MirrorState state, long end)
+    [InlineData("86400000", "1", MirroringState.Behind, 1)]
+    [InlineData("1", "86400000", MirroringState.Copying, 6)]
+    public async Task Gap_after_a_pause_is_judged_by_the_present_settings_of_the_source(string before, string after, MirroringState state, long end)
     {
         // Settings do not follow within this test.
         _rig.NextOptions = EngineRig.Options with { Regions = new() { SyncInterval = TimeSpan.FromMinutes(10) } };
@@ -194,7 +195,7 @@ public sealed class CopierTests : IAsyncLifetime
         await _rig.Broker.Mirrors.ResumeAsync("t", Ct);
 
         // Until the new copier exists, the status is the report from before the restart, which says that it copies.
-        await Eventually.TrueAsync(async () => await StatusAsync() is { State: MirrorState.Behind } or { Partitions: [{ Offset: 6 }] });
+        await Eventually.TrueAsync(async () => await StatusAsync() is { State: MirroringState.Behind } or { Partitions: [{ Offset: 6 }] });
         ((await StatusAsync()).State, _rig.Status(Topic).LogEndOffset).ShouldBe((state, end));
     }
 
@@ -236,7 +237,7 @@ public sealed class CopierTests : IAsyncLifetime
             BrokerErrorCode.TopicReadOnly);
         (await Should.ThrowAsync<BrokerException>(() => _rig.Broker.Partitions.DeleteRecordsAsync(new(Topic.Id, 0), 1, Ct))).Code
             .ShouldBe(BrokerErrorCode.TopicReadOnly);
-        (await StoppedAsync(MirrorState.Waiting)).ShouldContain("Links:east:Address");
+        (await StoppedAsync(MirroringState.Waiting)).ShouldContain("Links:east:Address");
         (_rig.Status(Topic).LogEndOffset, Topic.Partitions).ShouldBe((1, 1));
     }
 
@@ -252,7 +253,7 @@ public sealed class CopierTests : IAsyncLifetime
 
         await Eventually.TrueAsync(async () => (await StatusAsync()).Problem?.Contains("not compared its history") == true);
         _source.RefusesLanes = false;
-        await Eventually.TrueAsync(async () => (await StatusAsync()).State == MirrorState.Promoted);
+        await Eventually.TrueAsync(async () => (await StatusAsync()).State == MirroringState.Promoted);
     }
 
     [Fact]
@@ -312,9 +313,9 @@ public sealed class CopierTests : IAsyncLifetime
         await Eventually.TrueAsync(() => _rig.Status(Topic).HighWatermark == end);
     }
 
-    private async Task<MirrorStatus> StatusAsync() => (await _rig.Broker.Mirrors.DescribeAsync("t", Ct)).Mirrors[0];
+    private async Task<MirrorInfo> StatusAsync() => (await _rig.Broker.Mirrors.DescribeAsync("t", Ct)).Mirrors[0];
 
-    private async Task<string> StoppedAsync(MirrorState state)
+    private async Task<string> StoppedAsync(MirroringState state)
     {
         await Eventually.TrueAsync(async () => (await StatusAsync()).State == state);
         return (await StatusAsync()).Problem!;

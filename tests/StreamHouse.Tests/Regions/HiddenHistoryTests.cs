@@ -1,3 +1,4 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
@@ -5,6 +6,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
 using StreamHouse.Records;
 using StreamHouse.Tests.Engine;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Tests.Regions;
 
@@ -55,7 +57,7 @@ public sealed class HiddenHistoryTests : MirrorRig
             Source.Show(0, 4, first, At(1), MarkerAt(2, ControlRecordType.Abort), At(3));
         }));
 
-        (await UntilAsync(m => m.State == MirrorState.Diverged || m.Partitions[0].Offset == 4)).State.ShouldBe(MirrorState.Diverged);
+        (await UntilAsync(m => m.State == MirroringState.Diverged || m.Partitions[0].Offset == 4)).State.ShouldBe(MirroringState.Diverged);
     }
 
     [Fact]
@@ -90,7 +92,7 @@ public sealed class HiddenHistoryTests : MirrorRig
         return marker;
     }
 
-    private Task<MirrorRestart> FailBackAsync() => Mirrors.FailBackAsync(new MirrorRequest("east") { Topic = "t" }, _ => Task.CompletedTask, Ct);
+    private Task<MirrorRestartInfo> FailBackAsync() => Mirrors.FailBackAsync(new MirrorRequest("east") { Topic = "t" }, _ => Task.CompletedTask, Ct);
 
     private async Task CreateOldAsync(string sourcePolicy, bool hasLostStart)
     {

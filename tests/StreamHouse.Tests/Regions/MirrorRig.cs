@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Mirroring.Links;
 using StreamHouse.Broker.Topics;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
@@ -7,6 +8,7 @@ using StreamHouse.Records;
 using StreamHouse.Storage.Checkpoints;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Tests.Engine;
+using GroupOffset = StreamHouse.Contracts.Groups.GroupOffset;
 
 namespace StreamHouse.Tests.Regions;
 
@@ -55,19 +57,19 @@ public abstract class MirrorRig : IAsyncLifetime
     private protected async Task CreateAsync(string topic = "t")
     {
         await Mirrors.CreateAsync(new MirrorRequest("east") { Topic = topic }, Ct);
-        await UntilAsync(m => m is { State: MirrorState.Copying, Partitions: [{ Offset: > 0 }] }, topic);
+        await UntilAsync(m => m is { State: MirroringState.Copying, Partitions: [{ Offset: > 0 }] }, topic);
     }
 
-    private protected Task<MirrorStatus> UntilAsync(Func<MirrorStatus, bool> condition, string topic = "t") =>
+    private protected Task<MirrorInfo> UntilAsync(Func<MirrorInfo, bool> condition, string topic = "t") =>
         Eventually.ValueAsync(async () => (await Mirrors.DescribeAsync(topic, Ct)).Mirrors[0], condition, $"a state of {topic}");
 
-    private protected Task<MirrorStatus> UntilProblemAsync(string part, string topic = "t") =>
+    private protected Task<MirrorInfo> UntilProblemAsync(string part, string topic = "t") =>
         UntilAsync(m => m.Problem?.Contains(part, StringComparison.Ordinal) == true, topic);
 
-    private protected async Task<MirrorStatus> PromoteAsync(Promotion promotion = Promotion.Planned, string topic = "t")
+    private protected async Task<MirrorInfo> PromoteAsync(Promotion promotion = Promotion.Planned, string topic = "t")
     {
         await Mirrors.PromoteAsync(topic, promotion, Ct);
-        return await UntilAsync(m => m.State == MirrorState.Promoted, topic);
+        return await UntilAsync(m => m.State == MirroringState.Promoted, topic);
     }
 
     /// <summary>Claims the seal of "t", as the source does in its planned promotion.</summary>

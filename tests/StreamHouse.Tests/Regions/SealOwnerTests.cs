@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using StreamHouse.Broker.Mirroring.Links;
 using StreamHouse.Broker.Topics;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
@@ -132,7 +133,7 @@ public sealed class SealOwnerTests : MirrorRig
     private async Task CancelAsync(string topic)
     {
         await Mirrors.PromoteAsync(topic, Promotion.Cancel, Ct);
-        await UntilAsync(m => m is { State: MirrorState.Copying, Problem: null }, topic);
+        await UntilAsync(m => m is { State: MirroringState.Copying, Problem: null }, topic);
     }
 
     private void Finish()

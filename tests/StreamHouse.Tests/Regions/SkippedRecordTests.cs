@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Mirroring.Links;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Mirrors;
 
 namespace StreamHouse.Tests.Regions;
@@ -7,9 +8,9 @@ namespace StreamHouse.Tests.Regions;
 public sealed class SkippedRecordTests : MirrorRig
 {
     [Theory]
-    [InlineData(true, MirrorState.Behind)]
-    [InlineData(false, MirrorState.Copying)]
-    public async Task Local_commit_counts_although_the_group_has_passed_deleted_records_at_the_source(bool commitsHere, MirrorState state)
+    [InlineData(true, MirroringState.Behind)]
+    [InlineData(false, MirroringState.Copying)]
+    public async Task Local_commit_counts_although_the_group_has_passed_deleted_records_at_the_source(bool commitsHere, MirroringState state)
     {
         Source.Commits[("app", "t")] = 10;
         await CreateAsync();
@@ -19,7 +20,7 @@ public sealed class SkippedRecordTests : MirrorRig
 
         Show(15, 20);
 
-        (await UntilAsync(m => m.State == MirrorState.Behind || m.Partitions[0].Offset == 20)).State.ShouldBe(state);
+        (await UntilAsync(m => m.State == MirroringState.Behind || m.Partitions[0].Offset == 20)).State.ShouldBe(state);
     }
 
     [Theory]
@@ -37,7 +38,7 @@ public sealed class SkippedRecordTests : MirrorRig
         Show(0, end, value);
         Source.EpochEnd = epochEnd is { } offset ? new RemoteOffset(offset, Epoch: 0) : null;
 
-        MirrorRestart reset = await Mirrors.ResetAsync("t", _ => Task.CompletedTask, Ct);
+        MirrorRestartInfo reset = await Mirrors.ResetAsync("t", _ => Task.CompletedTask, Ct);
 
         (await OffsetAsync("local"), reset.Mirror.Warnings.Count).ShouldBe((kept, warnings));
     }

@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Topics;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
 
@@ -9,12 +10,12 @@ namespace StreamHouse.Tests.Regions;
 public sealed class SourceStartTests : MirrorRig
 {
     [Theory]
-    [InlineData("1:a,2:b,3:c", "compact", MirrorState.Copying, 12)]
-    [InlineData("5:e,6:f", "compact", MirrorState.Copying, 12)]
-    [InlineData("1:a,2:other", "compact", MirrorState.Diverged, 10)]
-    [InlineData("1:a", "compact", MirrorState.Diverged, 10)]
-    [InlineData("1:a,2:other", "delete", MirrorState.Copying, 12)]
-    public async Task Mirror_stops_if_its_compacted_source_has_lost_the_start_that_it_knows(string starts, string policy, MirrorState state, long end)
+    [InlineData("1:a,2:b,3:c", "compact", MirroringState.Copying, 12)]
+    [InlineData("5:e,6:f", "compact", MirroringState.Copying, 12)]
+    [InlineData("1:a,2:other", "compact", MirroringState.Diverged, 10)]
+    [InlineData("1:a", "compact", MirroringState.Diverged, 10)]
+    [InlineData("1:a,2:other", "delete", MirroringState.Copying, 12)]
+    public async Task Mirror_stops_if_its_compacted_source_has_lost_the_start_that_it_knows(string starts, string policy, MirroringState state, long end)
     {
         Set((LinkFacts.Starts, "1:a,2:b"));
         await CreateAsync();
@@ -32,10 +33,10 @@ public sealed class SourceStartTests : MirrorRig
 
     // The source's leader moves at version 9, without a start. A snapshot of the running servers from before that has all starts.
     [Theory]
-    [InlineData("1:a-2,2:b-8", MirrorState.Diverged, 11)]
-    [InlineData("1:a-2,2:b,3:c-9", MirrorState.Diverged, 11)]
-    [InlineData("1:a-2,2:b-10", MirrorState.Copying, 12)]
-    public async Task Mirror_stops_if_its_compacted_source_has_lost_an_epoch_of_the_start_that_it_knows(string starts, MirrorState state, long end)
+    [InlineData("1:a-2,2:b-8", MirroringState.Diverged, 11)]
+    [InlineData("1:a-2,2:b,3:c-9", MirroringState.Diverged, 11)]
+    [InlineData("1:a-2,2:b-10", MirroringState.Copying, 12)]
+    public async Task Mirror_stops_if_its_compacted_source_has_lost_an_epoch_of_the_start_that_it_knows(string starts, MirroringState state, long end)
     {
         Set(("cleanup.policy", "compact"), (LinkFacts.Starts, "1:a-2"), (LinkFacts.StartsVersion, "5"));
         await CreateAsync();
@@ -71,7 +72,7 @@ public sealed class SourceStartTests : MirrorRig
             (LinkFacts.PromotedStart, start));
         Source.Show(0, 4, At(2), At(3));
 
-        MirrorRestart back = await Mirrors.FailBackAsync(new MirrorRequest("east") { Topic = "t" }, _ => Task.CompletedTask, Ct);
+        MirrorRestartInfo back = await Mirrors.FailBackAsync(new MirrorRequest("east") { Topic = "t" }, _ => Task.CompletedTask, Ct);
 
         (back.Branch, back.StrayOffsets).ShouldBe((stray > 0 ? "t.diverged" : null, stray));
         back.Mirror.Warnings.Any(warning => warning.Contains("can differ from the source")).ShouldBe(stray > 0);
@@ -83,7 +84,7 @@ public sealed class SourceStartTests : MirrorRig
         Set((LinkFacts.Starts, "1:a,2:b"));
         await CreateAsync();
         Set(("cleanup.policy", "compact"), (LinkFacts.Starts, "1:a,2:other"));
-        await UntilAsync(m => m.State == MirrorState.Diverged);
+        await UntilAsync(m => m.State == MirroringState.Diverged);
 
         (await PromoteAsync(Promotion.Forced)).Warnings.ShouldContain(warning => warning.EndsWith("had diverged: 0."));
     }

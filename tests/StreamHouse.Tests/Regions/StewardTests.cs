@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Mirroring.Links;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Recovery;
@@ -94,7 +95,7 @@ public sealed class StewardTests : IAsyncLifetime
         await UntilProblemAsync("The offsets of the group 'late' cannot be read.");
         _source.ReadCommit = _ => Task.FromResult(0L);
 
-        await Eventually.TrueAsync(async () => (await StatusAsync()).State == MirrorState.Promoted);
+        await Eventually.TrueAsync(async () => (await StatusAsync()).State == MirroringState.Promoted);
         (await _rig.Store.FetchOffsetsAsync("late", Ct)).Count.ShouldBe(1);
     }
 
@@ -139,13 +140,13 @@ public sealed class StewardTests : IAsyncLifetime
     private async Task PromoteAsync(Promotion promotion)
     {
         await _rig.Broker.Mirrors.PromoteAsync("t", promotion, Ct);
-        await Eventually.TrueAsync(async () => (await StatusAsync()).State == MirrorState.Promoted);
+        await Eventually.TrueAsync(async () => (await StatusAsync()).State == MirroringState.Promoted);
     }
 
     private Task<TopicDescription> SetAsync(string name, string value) =>
         _rig.Broker.TopicAdmin.ChangeConfigAsync(Topic.Id, [new TopicConfigChange(name, TopicConfigOperation.Set, value)], Ct);
 
-    private async Task<MirrorStatus> StatusAsync() => (await _rig.Broker.Mirrors.DescribeAsync("t", Ct)).Mirrors[0];
+    private async Task<MirrorInfo> StatusAsync() => (await _rig.Broker.Mirrors.DescribeAsync("t", Ct)).Mirrors[0];
 
     private Task UntilProblemAsync(string start) =>
         Eventually.TrueAsync(async () => (await StatusAsync()).Problem?.StartsWith(start, StringComparison.Ordinal) == true);

@@ -1,4 +1,5 @@
 using System.Text;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
@@ -6,6 +7,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
 using StreamHouse.Records;
 using StreamHouse.Tests.Engine;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Tests.Regions;
 
@@ -21,7 +23,7 @@ public sealed class TransactionFailbackTests : MirrorRig
         await WriteAsync();
         Source.Show(0, 5, hasSecond ? [At(0, first), At(2, "aborted"), At(4)] : [At(0, first), At(4)]);
 
-        MirrorRestart back = await FailBackAsync();
+        MirrorRestartInfo back = await FailBackAsync();
 
         back.Branch.ShouldBe(branch);
         back.StrayOffsets.ShouldBe(branch is null ? 0 : 4);
@@ -51,7 +53,7 @@ public sealed class TransactionFailbackTests : MirrorRig
         await CreateAsync();
         await UntilAsync(m => m.Partitions[0].Offset == 6);
 
-        MirrorStatus promoted = await PromoteAsync();
+        MirrorInfo promoted = await PromoteAsync();
 
         promoted.Warnings.ShouldNotContain(warning => warning.Contains("retention"));
     }
@@ -67,11 +69,11 @@ public sealed class TransactionFailbackTests : MirrorRig
 
         await Rig.RestartAsync(() => Task.Run(() => Show(0, 6, "other")));
 
-        await UntilAsync(m => m.State == MirrorState.Diverged);
+        await UntilAsync(m => m.State == MirroringState.Diverged);
         Rig.Status(Topic).LogEndOffset.ShouldBe(4);
     }
 
-    private Task<MirrorRestart> FailBackAsync() => Mirrors.FailBackAsync(new MirrorRequest("east") { Topic = "t" }, _ => Task.CompletedTask, Ct);
+    private Task<MirrorRestartInfo> FailBackAsync() => Mirrors.FailBackAsync(new MirrorRequest("east") { Topic = "t" }, _ => Task.CompletedTask, Ct);
 
     private async Task WriteAsync(string policy = "delete")
     {

@@ -2,6 +2,7 @@ using StreamHouse.Broker;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Recovery.Repair;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Mirrors;
@@ -16,6 +17,8 @@ using StreamHouse.Tests.Compaction;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Merging;
 using StreamHouse.Tests.Support;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
+using TransactionState = StreamHouse.Contracts.Transactions.TransactionState;
 
 namespace StreamHouse.Tests.Repair;
 
@@ -77,7 +80,7 @@ public sealed class RepairTests : IAsyncLifetime
         await RestoreAsync();
 
         await Eventually.TrueAsync(async () => (await _rig.Broker.Mirrors.DescribeAsync("t", Ct)).Mirrors[0] is var mirror
-            && (mirror.State is MirrorState.Diverged or MirrorState.Promoted || _rig.Status(topic).HighWatermark == 3));
+            && (mirror.State is MirroringState.Diverged or MirroringState.Promoted || _rig.Status(topic).HighWatermark == 3));
         (await _rig.ReadAllAsync(topic)).ShouldBe(["0:shared", "1:local"]);
 
         static byte[] At(long offset, string value)

@@ -29,7 +29,7 @@ public sealed class AuditTests
         await Eventually.TrueAsync(() => rig.Audit.Any(e => Text(e, "action") == "remove_user"));
 
         // The rest needs streamctl and a whole server. BackupTests and RebuildTests find it in the log, and so do the registry's RightsTests.
-        Enum.GetNames<AuditAction>().Select(JsonNamingPolicy.SnakeCaseLower.ConvertName).Except(rig.Audit.Select(e => Text(e, "action")))
+        AuditAction.Names.Except(rig.Audit.Select(e => Text(e, "action")))
             .ShouldBe(
             [
                 "begin_backup", "end_backup", "restore_cluster", "rebuild_cluster", "register_schema", "import_schema", "delete_schema",

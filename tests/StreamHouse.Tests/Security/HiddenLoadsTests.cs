@@ -33,7 +33,7 @@ public sealed class HiddenLoadsTests
         (await admin.DescribeAsync(null, onlyHot: true, Ct)).Partitions.ShouldHaveSingleItem().Partition.Topic.ShouldBe("secret");
         (await Should.ThrowAsync<BrokerException>(alice.DescribeAsync("secret", onlyHot: false, Ct)))
             .Code.ShouldBe(BrokerErrorCode.TopicNotAuthorized);
-        BalanceReport plan = await alice.PlanAsync(Ct);
+        BalanceInfo plan = await alice.PlanAsync(Ct);
         (plan.Planned.Count, plan.Made.Count).ShouldBe((1, 1));
         $"{plan.Summary} {plan.Planned[0]} {plan.Made[0]}".ShouldNotContain("secret");
         (await admin.PlanAsync(Ct)).Summary.ShouldContain("secret");
@@ -69,8 +69,8 @@ public sealed class HiddenLoadsTests
     [Fact]
     public void Actions_have_the_same_numbers_in_the_broker_the_protocol_and_the_client()
     {
-        Numbered<BalanceStep.Types.Action>().ShouldBe(Numbered<BalanceAction>());
-        Numbered<BalanceStepKind>().ShouldBe(Numbered<BalanceAction>());
+        Numbered<BalanceStep.Types.Action>().ShouldBe(Numbered<BalanceStepKind>());
+        Numbered<BalanceStepKind>().ShouldBe(Numbered<BalanceStepKind>());
 
         static string[] Numbered<T>() where T : struct, Enum => [.. Enum.GetValues<T>().Select(value => $"{value:D} {value}")];
     }
@@ -102,18 +102,18 @@ public sealed class HiddenLoadsTests
         public Task<SplitPlan> SplitAsync(TopicId topic, KeyHash? partitioner, bool dryRun, CancellationToken ct) =>
             real.Splits!.SplitAsync(topic, partitioner, dryRun, ct);
 
-        public Task<IReadOnlyList<WaitingChild>> ListWaitingAsync(string group, CancellationToken ct) =>
+        public Task<IReadOnlyList<WaitingPartitionInfo>> ListWaitingAsync(string group, CancellationToken ct) =>
             throw new BrokerException(BrokerErrorCode.NotLeader, "The parent has no leader.");
 
-        public Task<LoadReport> DescribeAsync(CancellationToken ct) => Task.FromResult(
-            new LoadReport(5, [], [new(new("secret", 0), "a", 9, DateTimeOffset.UnixEpoch, 1), new(new("open", 0), "a", 1, null, null)]));
+        public Task<LoadsInfo> DescribeAsync(CancellationToken ct) => Task.FromResult(
+            new LoadsInfo(5, [], [new(new("secret", 0), "a", 9, DateTimeOffset.UnixEpoch, 1), new(new("open", 0), "a", 1, null, null)]));
 
-        public Task<BalanceReport> PlanAsync(CancellationToken ct)
+        public Task<BalanceInfo> PlanAsync(CancellationToken ct)
         {
-            BalanceMove[] moves = [Move("secret", "It is hot."), Move("open", "It makes room for secret/0.")];
-            return Task.FromResult(new BalanceReport(IsOn: true, "secret/0 is too large to move.", moves, moves));
+            BalanceStepInfo[] moves = [Move("secret", "It is hot."), Move("open", "It makes room for secret/0.")];
+            return Task.FromResult(new BalanceInfo(IsOn: true, "secret/0 is too large to move.", moves, moves));
 
-            static BalanceMove Move(string topic, string reason) => new(BalanceAction.MovePartition, new(topic, 0), "a", "b", 1, reason, null);
+            static BalanceStepInfo Move(string topic, string reason) => new(BalanceStepKind.MovePartition, new(topic, 0), "a", "b", 1, reason, null);
         }
     }
 }

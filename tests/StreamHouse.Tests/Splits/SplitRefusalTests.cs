@@ -3,6 +3,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
 using StreamHouse.Records.Partitioning;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Storage.Restoring;

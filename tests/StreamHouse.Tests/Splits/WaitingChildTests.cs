@@ -1,7 +1,8 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Groups;
-using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Tests.Splits;
 
@@ -18,7 +19,7 @@ public sealed class WaitingChildTests : SplitRig
         await SplitTwiceAsync();
         await CommitAsync(null, (0, 1), (1, 1));
         (await StepAsync(isClassic)).ShouldBe([0]);
-        (await Broker.Splits.ListWaitingAsync("g", Ct)).ShouldBe([new WaitingChild("t", 1, 0, 2), new("t", 2, 0, 3), new("t", 3, 0, 2)]);
+        (await Broker.Splits.ListWaitingAsync("g", Ct)).ShouldBe([new WaitingPartitionInfo(new("t", 1), 0, 2), new(new("t", 2), 0, 3), new(new("t", 3), 0, 2)]);
 
         await CommitAsync(_me, (0, 2));
         await UntilAssignedAsync(isClassic, 0, 1, 3);
@@ -66,7 +67,7 @@ public sealed class WaitingChildTests : SplitRig
         await SplitTwiceAsync();
 
         (await StepAsync(isClassic: false)).ShouldBe([0]);
-        (await Broker.Splits.ListWaitingAsync("g", Ct)).ShouldBe([new WaitingChild("t", 1, 0, 2), new("t", 2, 0, 3), new("t", 3, 0, 2)]);
+        (await Broker.Splits.ListWaitingAsync("g", Ct)).ShouldBe([new WaitingPartitionInfo(new("t", 1), 0, 2), new(new("t", 2), 0, 3), new(new("t", 3), 0, 2)]);
 
         await AllowUnorderedAsync();
         await UntilAssignedAsync(isClassic: false, 0, 1, 2, 3);
@@ -275,7 +276,7 @@ public sealed class WaitingChildTests : SplitRig
         ConsumerProtocol.Without(new byte[] { 1, 2, 3 }, (_, _) => true).ToArray().ShouldBe([1, 2, 3]);
     }
 
-    private static byte[] Write(params int[] partitions) => ConsumerProtocol.WriteAssignment([new TopicAssignment(default, "t", partitions)]);
+    private static byte[] Write(params int[] partitions) => ConsumerProtocol.WriteAssignment([("t", [.. partitions])]);
 
     // Partition 1 leaves 0 at offset 2. Then 2 leaves 0 at offset 3, and 3 leaves 1 at offset 1.
     private async Task SplitTwiceAsync()

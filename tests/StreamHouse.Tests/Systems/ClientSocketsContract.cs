@@ -4,6 +4,7 @@ using StreamHouse.Contracts;
 using StreamHouse.FrontEnds.Kafka.Connections;
 using StreamHouse.FrontEnds.Kafka.Polling;
 using StreamHouse.FrontEnds.Kafka.Replies;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Tests.Systems;
 
@@ -120,7 +121,7 @@ public abstract class ClientSocketsContract(Platform platform)
         stream.StopReceiving();
 
         (await reading.WaitAsync(Eventually.Limit, Ct)).ShouldBe(0);
-        await EventLoop.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
     }
 
     private static async Task ShouldBreakAsync(Task transfer) =>
@@ -179,7 +180,7 @@ public abstract class ClientSocketsContract(Platform platform)
         }
         finally
         {
-            await EventLoop.LeaveAsync();
+            await CurrentWork.MayBeLongAsync();
         }
     }
 }

@@ -1,9 +1,8 @@
-extern alias storage;
+extern alias threads;
 
 using System.Collections.Concurrent;
-using storage::StreamHouse.Storage.Files.Systems;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Storage.NodeLogs;
+using threads::StreamHouse.Threads;
 
 namespace StreamHouse.Tests.Systems;
 
@@ -50,7 +49,7 @@ public sealed class DedicatedThreadTests
         TaskCompletionSource synced = new(TaskCreationOptions.RunContinuationsAsynchronously);
         for (int i = 0; i < requests; i++)
         {
-            SyncingThread.ContinueAfter(synced.Task, () => answers.Enqueue((Thread.CurrentThread.Name, partition.IsHeldByCurrentThread)));
+            CurrentWork.AcknowledgeAfter(synced.Task, () => answers.Enqueue((Thread.CurrentThread.Name, partition.IsHeldByCurrentThread)));
         }
 
         await log.RunAsync(() =>

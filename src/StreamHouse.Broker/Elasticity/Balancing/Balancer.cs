@@ -18,7 +18,7 @@ namespace StreamHouse.Broker.Elasticity.Balancing;
 /// <param name="made">Counts a step.</param>
 internal sealed class Balancer(
     IBalanceStore store, LoadBoard board, ClusterFollower? cluster, TopicCatalog topics, Leadership leadership, ISplits splits,
-    Action<BalanceAction> made, BalanceOptions options, TimeProvider clock, ILogger logger, FailureLatch latch)
+    Action<Client.BalanceStepKind> made, BalanceOptions options, TimeProvider clock, ILogger logger, FailureLatch latch)
 {
     private Dictionary<Guid, long> _overloadedSince = [];
 

@@ -1,4 +1,5 @@
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Topics;
@@ -10,29 +11,26 @@ internal sealed class LoadAdmin(LoadBoard board, ITopicCatalog topics, Func<Clus
 {
     private const int AgentsNamedMax = 5;
 
-    public async Task<LoadReport> DescribeAsync(CancellationToken ct)
+    public async Task<LoadsInfo> DescribeAsync(CancellationToken ct)
     {
         IReadOnlyList<ReportedLoad> reports = await StorageFaults.TranslateAsync(() => board.ListLoadsAsync(ct));
 
         // Two agents report a partition that has just moved. The newer report wins.
-        IEnumerable<PartitionLoad> partitions =
+        IEnumerable<PartitionLoadInfo> partitions =
             from report in reports.Where(LoadPicture.IsFresh).OrderByDescending(r => r.At)
             from load in report.Load.Busiest
             let topic = topics.Find(load.Partition.Topic)
             where topic is not null
-            select new PartitionLoad(
-                new NamedPartition(topic.Name, load.Partition.Partition), report.Agent, load.BytesPerSecond, report.At - load.Heat?.HotFor,
+            select new PartitionLoadInfo(
+                new Client.TopicPartition(topic.Name, load.Partition.Partition), report.Agent, load.BytesPerSecond, report.At - load.Heat?.HotFor,
                 load.Heat?.LargestKeyShare);
-        return new LoadReport(
+        return new LoadsInfo(
             options.HotBytesPerSecond,
-            [
-                .. reports.OrderBy(r => r.Agent, StringComparer.Ordinal).Select(
-                    r => new AgentLoad(r.Agent, r.Load.LedBytesPerSecond + r.Load.FollowedBytesPerSecond, r.Load.FollowedBytesPerSecond, r.At)),
-            ],
+            [.. reports.OrderBy(r => r.Agent, StringComparer.Ordinal).Select(Show)],
             [.. partitions.DistinctBy(p => p.Partition).OrderByDescending(p => p.BytesPerSecond).ThenBy(p => p.Partition)]);
     }
 
-    public async Task<BalanceReport> PlanAsync(CancellationToken ct)
+    public async Task<BalanceInfo> PlanAsync(CancellationToken ct)
     {
         BalanceFacts facts = await StorageFaults.TranslateAsync(() => board.ReadAsync(ct));
         bool isOn = (facts.View?.Settings ?? settings()).BalancesLoad;
@@ -45,14 +43,21 @@ internal sealed class LoadAdmin(LoadBoard board, ITopicCatalog topics, Func<Clus
             options.Measures ? null : "This server measures no loads, because Balance:ReportInterval is 0.", summary,
             .. splits.Select(split => split.Obstacle ?? $"Topic '{split.Topic.Name}' is due for a split."),
         ];
-        return new BalanceReport(
+        return new BalanceInfo(
             isOn, string.Join(' ', sentences.OfType<string>()),
             [.. moves.Concat(splits.Select(split => split.Step).OfType<BalanceStep>()).Select(step => Show(step, at: null))],
             [.. facts.History.Where(s => s.Step.Refusal is null).Take(LoadBoard.ShownSteps).Select(s => Show(s.Step, s.At))]);
     }
 
-    private static BalanceMove Show(BalanceStep step, DateTimeOffset? at) =>
-        new(step.Action, new NamedPartition(step.TopicName, step.Partition.Partition), step.From, step.To, step.BytesPerSecond, step.Reason, at);
+    private static AgentLoadInfo Show(ReportedLoad report)
+    {
+        long followed = report.Load.FollowedBytesPerSecond;
+        long total = report.Load.LedBytesPerSecond + followed;
+        return new(report.Agent, total, followed, total - (long)(followed * (1 - ILoads.FollowedWeight)), report.At);
+    }
+
+    private static BalanceStepInfo Show(BalanceStep step, DateTimeOffset? at) =>
+        new(step.Action, new Client.TopicPartition(step.TopicName, step.Partition.Partition), step.From, step.To, step.BytesPerSecond, step.Reason, at);
 
     private static string Names(List<Site> sites) => string.Join(", ", sites.Take(AgentsNamedMax).Select(site => $"'{site.Name}'"))
         + (sites.Count > AgentsNamedMax ? $" and {sites.Count - AgentsNamedMax} more" : "");

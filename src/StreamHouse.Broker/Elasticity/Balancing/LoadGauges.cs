@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Metadata;
-using StreamHouse.Contracts.Elasticity;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Elasticity.Balancing;
@@ -9,15 +9,15 @@ namespace StreamHouse.Broker.Elasticity.Balancing;
 /// <summary>The metrics of this server's load, and of the steps that it has made as the balancer. Thread-safe.</summary>
 internal sealed class LoadGauges
 {
-    private static readonly (BalanceAction Action, string Label)[] Actions =
+    private static readonly (BalanceStepKind Action, string Label)[] Actions =
     [
-        (BalanceAction.MovePartition, "move_partition"), (BalanceAction.MoveLeader, "move_leader"), (BalanceAction.MoveReplica, "move_replica"),
-        (BalanceAction.SplitTopic, "split_topic"),
+        (BalanceStepKind.MovePartition, "move_partition"), (BalanceStepKind.MoveLeader, "move_leader"), (BalanceStepKind.MoveReplica, "move_replica"),
+        (BalanceStepKind.SplitTopic, "split_topic"),
     ];
 
     private readonly long[] _steps = new long[Actions.Length];
 
-    public void Count(BalanceAction action) => Interlocked.Increment(ref _steps[(int)action]);
+    public void Count(BalanceStepKind action) => Interlocked.Increment(ref _steps[(int)action]);
 
     public void Observe(BrokerMetrics metrics, LoadMeter meter, ITopicCatalog topics)
     {

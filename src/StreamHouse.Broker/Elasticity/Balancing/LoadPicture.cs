@@ -1,7 +1,6 @@
 using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Cluster;
-using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Elasticity.Balancing;
@@ -26,7 +25,7 @@ internal sealed class LoadPicture
         Overloaded = [.. Sites.Where(IsOverloaded).OrderByDescending(s => s.Level)];
         Staying =
         [
-            .. history.Where(s => s.Step.Action != BalanceAction.SplitTopic && s.Age.Duration() < options.StayFor).Select(s => s.Step.Partition),
+            .. history.Where(s => s.Step.Action != Client.BalanceStepKind.SplitTopic && s.Age.Duration() < options.StayFor).Select(s => s.Step.Partition),
         ];
     }
 

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using StreamHouse.Contracts.Elasticity;
+using StreamHouse.Client;
 
 namespace StreamHouse.Broker.Elasticity.Balancing;
 
@@ -10,7 +10,7 @@ internal static partial class Log
     public static partial void Hot(ILogger logger, string topic, int partition, long bytesPerSecond, long limit);
 
     [LoggerMessage(LogLevel.Information, "The balancer has made a step: {Action} {Topic}/{Partition} from '{From}' to '{To}'. {Reason}")]
-    public static partial void Moved(ILogger logger, BalanceAction action, string topic, int partition, string from, string? to, string reason);
+    public static partial void Moved(ILogger logger, BalanceStepKind action, string topic, int partition, string from, string? to, string reason);
 
     [LoggerMessage(LogLevel.Information, "The balancer has begun to split topic '{Topic}'. {Reason}")]
     public static partial void Split(ILogger logger, string topic, string reason);

@@ -2,9 +2,11 @@ using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Durabilities;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Quorum.Replicas;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Topics;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Broker.Elasticity.Balancing;
 
@@ -99,13 +101,13 @@ internal sealed class ReliefPlan(LoadPicture picture)
             if (row.Replicas is not { } replicas)
             {
                 Site target = _targets.Where(site => site != source).MinBy(site => site.LevelWith(bytes))!;
-                yield return new Move(BalanceAction.MovePartition, row, bytes, source, target, Relief: bytes);
+                yield return new Move(BalanceStepKind.MovePartition, row, bytes, source, target, Relief: bytes);
                 continue;
             }
             foreach (Site voter in _targets.Where(site => site != source && replicas.Find(site.Node.Session.Holder) is not null
                 && !replicas.Lagging.Contains(site.Node.Session.Holder)))
             {
-                yield return new Move(BalanceAction.MoveLeader, row, bytes, source, voter, bytes * (1 - AgentLoad.FollowedWeight));
+                yield return new Move(BalanceStepKind.MoveLeader, row, bytes, source, voter, bytes * (1 - ILoads.FollowedWeight));
             }
         }
     }
@@ -121,7 +123,7 @@ internal sealed class ReliefPlan(LoadPicture picture)
         where MayTakePart(target) && !holders.Contains(target.Node.Session.Holder)
             && Placement.CostOfSwap(holders, source.Node.Session.Holder, target.Node.Session.Holder).SharedZones <= 0
         select new Move(
-            BalanceAction.MoveReplica, movable.Row, movable.Bytes, source, target, movable.Bytes * (leader == source ? 1 : AgentLoad.FollowedWeight));
+            BalanceStepKind.MoveReplica, movable.Row, movable.Bytes, source, target, movable.Bytes * (leader == source ? 1 : ILoads.FollowedWeight));
 
     private bool MayTakePart(Site site) =>
         site.ReplicaMoves < ReplicaMovesPerAgentMax && _view.FindHolder(site.Node.Session.Holder) is { State: HolderState.Active };
@@ -138,7 +140,7 @@ internal sealed class ReliefPlan(LoadPicture picture)
     {
         move.Source.Load -= move.Relief * times;
         move.Target.Load += move.Relief * times;
-        if (move.Action == BalanceAction.MoveReplica)
+        if (move.Action == BalanceStepKind.MoveReplica)
         {
             move.Source.ReplicaMoves += times;
             move.Target.ReplicaMoves += times;
@@ -150,7 +152,7 @@ internal sealed class ReliefPlan(LoadPicture picture)
     {
         Lease row = move.Row;
         (string leader, ReplicaChange? change) = (move.Target.Name, null);
-        if (move.Action == BalanceAction.MoveReplica)
+        if (move.Action == BalanceStepKind.MoveReplica)
         {
             List<int> holders = row.Replicas!.WantedHolders();
             holders[holders.IndexOf(move.Source.Node.Session.Holder)] = move.Target.Node.Session.Holder;
@@ -163,7 +165,7 @@ internal sealed class ReliefPlan(LoadPicture picture)
     }
 
     /// <param name="Relief">The load that goes from the source to the target.</param>
-    private sealed record Move(BalanceAction Action, Lease Row, long Bytes, Site Source, Site Target, double Relief)
+    private sealed record Move(BalanceStepKind Action, Lease Row, long Bytes, Site Source, Site Target, double Relief)
     {
         public double TargetLevel => Target.LevelWith(Relief);
     }

@@ -14,7 +14,7 @@ internal sealed class Site(ClusterNode node, MeasuredLoad report)
     public string Name => node.AgentId;
 
     /// <summary>Bytes a second, with the weight of followed bytes.</summary>
-    public double Load { get; set; } = report.LedBytesPerSecond + (report.FollowedBytesPerSecond * AgentLoad.FollowedWeight);
+    public double Load { get; set; } = report.LedBytesPerSecond + (report.FollowedBytesPerSecond * ILoads.FollowedWeight);
 
     /// <summary>The load for each unit of capacity. The balancer evens this out.</summary>
     public double Level => LevelWith(0);

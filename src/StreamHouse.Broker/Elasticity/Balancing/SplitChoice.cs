@@ -1,5 +1,5 @@
 using StreamHouse.Broker.Metadata;
-using StreamHouse.Contracts.Elasticity;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Elasticity.Balancing;
@@ -31,13 +31,13 @@ internal sealed record SplitChoice(TopicDescription Topic, BalanceStep? Step, st
     {
         (PartitionHeat heat, string name) = (load.Heat!, $"{topic.Name}/{load.Partition.Partition}");
         BalanceStep? last = history.FirstOrDefault(
-            s => s.Step.Action == BalanceAction.SplitTopic && s.Step.Partition.Topic == topic.Id && s.Age.Duration() < options.SplitAfter)?.Step;
+            s => s.Step.Action == BalanceStepKind.SplitTopic && s.Step.Partition.Topic == topic.Id && s.Age.Duration() < options.SplitAfter)?.Step;
         if (FindObstacle(topic, heat, last, options) is { } obstacle)
         {
             return new(topic, Step: null, $"{name} is hot, but its topic is not split: {obstacle}");
         }
         BalanceStep step = new(
-            BalanceAction.SplitTopic, load.Partition, topic.Name, agent, To: null, load.BytesPerSecond,
+            BalanceStepKind.SplitTopic, load.Partition, topic.Name, agent, To: null, load.BytesPerSecond,
             $"{name} has been hot for {Wording.Time(heat.UnsplitFor)}, and its largest key has {Wording.Percent(heat.LargestKeyShare!.Value)} "
             + $"of the bytes. The topic grows from {topic.Partitions} to {topic.Partitions * 2} partitions.");
         return new(topic, step, Obstacle: null);

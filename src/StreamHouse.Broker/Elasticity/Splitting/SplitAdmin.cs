@@ -2,12 +2,16 @@ using Microsoft.Extensions.Logging;
 using StreamHouse.Broker.Groups;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Topics;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Elasticity;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Records;
 using StreamHouse.Records.Partitioning;
+using GroupOffset = StreamHouse.Contracts.Groups.GroupOffset;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Broker.Elasticity.Splitting;
 
@@ -24,10 +28,10 @@ internal sealed class SplitAdmin(
     public Task<SplitPlan> SplitOnceAsync(TopicDescription topic, CancellationToken ct) =>
         StorageFaults.TranslateAsync(() => BeginAsync(topic.Id, topic.Partitions, partitioner: null, dryRun: false, ct));
 
-    public Task<IReadOnlyList<WaitingChild>> ListWaitingAsync(string group, CancellationToken ct) =>
-        StorageFaults.TranslateAsync<IReadOnlyList<WaitingChild>>(async () =>
+    public Task<IReadOnlyList<WaitingPartitionInfo>> ListWaitingAsync(string group, CancellationToken ct) =>
+        StorageFaults.TranslateAsync<IReadOnlyList<WaitingPartitionInfo>>(async () =>
         {
-            List<WaitingChild> waiting = [];
+            List<WaitingPartitionInfo> waiting = [];
             if (!GroupName.IsValidForOffsets(group) || !catalog.All.Any(static t => t.Splits is not null))
             {
                 return waiting;
@@ -45,7 +49,7 @@ internal sealed class SplitAdmin(
                         .Where(c => assigned.Contains(new(topic.Id, c.Child))).Max(c => c.SplitOffset ?? 0));
                 }
                 waiting.AddRange((await judge.FindWaitingAsync(topic, positions, ct))
-                    .Select(child => new WaitingChild(topic.Name, child.Key, child.Value.Parent, child.Value.SplitOffset)));
+                    .Select(child => new WaitingPartitionInfo(new(topic.Name, child.Key), child.Value.Parent, child.Value.SplitOffset)));
             }
             return waiting;
         });

@@ -2,15 +2,15 @@ using StreamHouse.Broker.Partitions;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Diagnostics;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Broker.Mirroring.Convergence;
 
 /// <summary>
 /// Merges the writes of producers and of other regions into an active-active partition. A small batch can rewrite large states. So merges have a
-/// lock of their own, which is taken before the partition's, and never on a <see cref="SharedThread"/>. Thread-safe.
+/// lock of their own, which is taken before the partition's, and never on a shared thread. Thread-safe.
 /// </summary>
 internal sealed class KeyMerger(PartitionWriter writer, MergeState state) : IKeyMerger
 {
@@ -78,7 +78,7 @@ internal sealed class KeyMerger(PartitionWriter writer, MergeState state) : IKey
     /// <inheritdoc/>
     public async Task MergeWaitingAsync()
     {
-        await SharedThread.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         try
         {
             // Yield before each merge, because the caller may serve other partitions too.
@@ -97,7 +97,7 @@ internal sealed class KeyMerger(PartitionWriter writer, MergeState state) : IKey
 
     private Lock.Scope EnterMerge()
     {
-        Invariant.Check(!SharedThread.IsCurrent, "No merge holds up a thread that all topics share.", _services.Latch);
+        Invariant.Check(!CurrentWork.MustBeShort, "No merge holds up a thread that all topics share.", _services.Latch);
         Invariant.Check(!writer.Merges.IsUnderLock, "No merge holds the lock that acknowledgements take.", _services.Latch);
         return _lock.EnterScope();
     }

@@ -1,7 +1,7 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Mirroring.Links;
 using StreamHouse.Broker.Partitions;
-using StreamHouse.Contracts.Mirrors;
+using StreamHouse.Client;
 using StreamHouse.PlainText;
 
 namespace StreamHouse.Broker.Mirroring.Following;
@@ -76,7 +76,7 @@ internal abstract class Follower(PartitionWriter writer, string sourceTopic, Lin
     protected TimeProvider Clock => clock;
 
     /// <summary>Whether a partition stays in this state until something else changes.</summary>
-    public static bool IsStop(MirrorState state) => state is MirrorState.Failed or MirrorState.Behind or MirrorState.Diverged;
+    public static bool IsStop(MirroringState state) => state is MirroringState.Failed or MirroringState.Behind or MirroringState.Diverged;
 
     /// <summary>Makes a reason fit to be stored and shown.</summary>
     public static string Shorten(string problem) => ForeignText.Printable(string.Concat(problem.EnumerateRunes().Take(ProblemCharsMax)));
@@ -98,7 +98,7 @@ internal abstract class Follower(PartitionWriter writer, string sourceTopic, Lin
     public void End() => _isEnded = true;
 
     /// <summary>Notes why it does not read. A stop stays until <see cref="Restart"/>.</summary>
-    public void Stall(MirrorState state, string problem)
+    public void Stall(MirroringState state, string problem)
     {
         lock (_lock)
         {
@@ -106,12 +106,12 @@ internal abstract class Follower(PartitionWriter writer, string sourceTopic, Lin
         }
     }
 
-    /// <summary>Ends the state <see cref="MirrorState.Failed"/>.</summary>
+    /// <summary>Ends the state <see cref="MirroringState.Failed"/>.</summary>
     public void Restart()
     {
         lock (_lock)
         {
-            _report = _report.State == MirrorState.Failed ? _report with { State = MirrorState.Starting, Problem = null } : _report;
+            _report = _report.State == MirroringState.Failed ? _report with { State = MirroringState.Starting, Problem = null } : _report;
         }
     }
 
@@ -137,7 +137,7 @@ internal abstract class Follower(PartitionWriter writer, string sourceTopic, Lin
                 : null;
             _goal = completeAt is null ? _goal : null;
             _report = _report with { Offset = offset, CompleteAt = completeAt ?? _report.CompleteAt };
-            _report = isTaken && !IsStop(_report.State) ? _report with { State = MirrorState.Copying, Problem = null } : _report;
+            _report = isTaken && !IsStop(_report.State) ? _report with { State = MirroringState.Copying, Problem = null } : _report;
         }
     }
 
@@ -147,7 +147,7 @@ internal abstract class Follower(PartitionWriter writer, string sourceTopic, Lin
         TimeSpan waited = clock.GetElapsedTime(receivedAt);
         if (waited >= SpaceWaitMax)
         {
-            Stall(MirrorState.Waiting, "This cluster cannot store the records now. Check its health.");
+            Stall(MirroringState.Waiting, "This cluster cannot store the records now. Check its health.");
             return false;
         }
         await Task.Delay(SpacePause + (waited / 16), clock, ct);

@@ -1,7 +1,7 @@
 using StreamHouse.Broker.Mirroring.Links;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
-using StreamHouse.Contracts.Mirrors;
 
 namespace StreamHouse.Broker.Mirroring.Following;
 
@@ -66,7 +66,7 @@ internal sealed class Lane<T>(LinkReader<T> reader, IRemoteLog remote, int broke
 
     private static void Refuse(T follower, string problem)
     {
-        follower.Stall(MirrorState.Waiting, problem);
+        follower.Stall(MirroringState.Waiting, problem);
         follower.IsChecked = false;
     }
 
@@ -168,7 +168,7 @@ internal sealed class Lane<T>(LinkReader<T> reader, IRemoteLog remote, int broke
         }
         catch (BrokerException e) when (e.Code is BrokerErrorCode.BatchTooLarge or BrokerErrorCode.InvalidRecord or BrokerErrorCode.CorruptBatch)
         {
-            follower.Stall(MirrorState.Failed, e.Message);
+            follower.Stall(MirroringState.Failed, e.Message);
         }
         catch (Exception e) when (e is BrokerException or IOException)
         {

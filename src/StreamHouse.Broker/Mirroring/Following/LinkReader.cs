@@ -1,7 +1,7 @@
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Mirroring.Links;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Diagnostics;
-using StreamHouse.Contracts.Mirrors;
 
 namespace StreamHouse.Broker.Mirroring.Following;
 
@@ -137,7 +137,7 @@ internal sealed class LinkReader<T>(IRemoteLog remote, FollowerCheck<T> check, L
     /// <summary>Takes back a follower that could not read.</summary>
     public void Return(T follower, string problem)
     {
-        follower.Stall(MirrorState.Waiting, problem);
+        follower.Stall(MirroringState.Waiting, problem);
         Add(follower, hasFailed: true);
     }
 }

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using StreamHouse.Broker.Mirroring.Links;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Diagnostics;
-using StreamHouse.Contracts.Mirrors;
 
 namespace StreamHouse.Broker.Mirroring.Following;
 
@@ -22,7 +22,7 @@ internal sealed class LinkReaders<T>(FollowerCheck<T> check, LinkServices servic
         string link = follower.Report.Link;
         if (!services.Ports.Links.TryGetValue(link, out IRemoteLog? remote))
         {
-            follower.Stall(MirrorState.Waiting, LinkServices.ExplainMissing(link));
+            follower.Stall(MirroringState.Waiting, LinkServices.ExplainMissing(link));
             return;
         }
         if (!_readers.TryGetValue(link, out LinkReader<T>? reader))

@@ -1,12 +1,12 @@
 using Microsoft.Extensions.Logging;
-using StreamHouse.Contracts.Mirrors;
+using StreamHouse.Client;
 
 namespace StreamHouse.Broker.Mirroring.Following;
 
 internal static partial class Log
 {
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Topic} does not follow the link {Link} ({State}): {Problem}")]
-    public static partial void Stalled(ILogger logger, string topic, string link, MirrorState state, string? problem);
+    public static partial void Stalled(ILogger logger, string topic, string link, MirroringState state, string? problem);
 
     [LoggerMessage(
         Level = LogLevel.Warning,

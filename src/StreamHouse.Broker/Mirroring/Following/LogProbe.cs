@@ -1,10 +1,10 @@
 using StreamHouse.Broker.Mirroring.Links;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Reading;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Diagnostics;
-using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 
@@ -63,7 +63,7 @@ internal sealed class LogProbe(TieredReader tiered, AbortedFinder aborted, Buffe
         foreach (int i in Enumerable.Range(0, asked.Count).Where(i => found[i] == Likeness.Unanswered))
         {
             asked[i].Follower.Stall(
-                MirrorState.Waiting, problems[i] ?? $"The source does not show offset {asked[i].Print.FirstOffset}, which it has shown before.");
+                MirroringState.Waiting, problems[i] ?? $"The source does not show offset {asked[i].Print.FirstOffset}, which it has shown before.");
         }
         return found;
     }

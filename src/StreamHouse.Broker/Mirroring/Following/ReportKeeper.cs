@@ -1,5 +1,5 @@
 using StreamHouse.Broker.Metadata;
-using StreamHouse.Contracts.Mirrors;
+using StreamHouse.Client;
 
 namespace StreamHouse.Broker.Mirroring.Following;
 
@@ -11,8 +11,8 @@ internal sealed class ReportKeeper(LinkServices services)
     // Leaders move all the time. Only a longer wait is worth a line in the log.
     private static readonly TimeSpan WaitLogged = TimeSpan.FromSeconds(5);
 
-    private Dictionary<Follower, MirrorState> _stored = [];
-    private Dictionary<(string Topic, string Link), (long Since, MirrorState? Logged)> _troubles = [];
+    private Dictionary<Follower, MirroringState> _stored = [];
+    private Dictionary<(string Topic, string Link), (long Since, MirroringState? Logged)> _troubles = [];
     private long _storedAt = services.Clock.GetTimestamp();
 
     public async Task StoreAsync(IReadOnlyList<Follower> followers, CancellationToken ct)
@@ -21,7 +21,7 @@ internal sealed class ReportKeeper(LinkServices services)
         List<(Follower Follower, LinkReport Report)> reports = [.. followers.Select(f => (f, f.Report with { ReportedAt = now }))];
         LogTroubles(reports);
         if (services.Clock.GetElapsedTime(_storedAt) < services.Options.SyncInterval
-            && reports.TrueForAll(r => _stored.GetValueOrDefault(r.Follower, MirrorState.Starting) == r.Report.State))
+            && reports.TrueForAll(r => _stored.GetValueOrDefault(r.Follower, MirroringState.Starting) == r.Report.State))
         {
             return;
         }
@@ -35,13 +35,13 @@ internal sealed class ReportKeeper(LinkServices services)
 
     private void LogTroubles(List<(Follower Follower, LinkReport Report)> reports)
     {
-        Dictionary<(string, string), (long, MirrorState?)> troubles = [];
+        Dictionary<(string, string), (long, MirroringState?)> troubles = [];
         foreach (IGrouping<(string Topic, string Link), LinkReport> link in reports.GroupBy(
             r => (r.Follower.Writer.Topic, r.Report.Link), r => r.Report))
         {
             LinkReport worst = link.MaxBy(r => r.State)!;
-            (long since, MirrorState? logged) = _troubles.GetValueOrDefault(link.Key, (services.Clock.GetTimestamp(), null));
-            if (worst.State == MirrorState.Copying)
+            (long since, MirroringState? logged) = _troubles.GetValueOrDefault(link.Key, (services.Clock.GetTimestamp(), null));
+            if (worst.State == MirroringState.Copying)
             {
                 if (logged is not null)
                 {

@@ -5,7 +5,7 @@ using StreamHouse.Broker.Mirroring.Following;
 using StreamHouse.Broker.Mirroring.Mirrors;
 using StreamHouse.Broker.Mirroring.Regions;
 using StreamHouse.Broker.Partitions;
-using StreamHouse.Contracts.Mirrors;
+using StreamHouse.Client;
 
 namespace StreamHouse.Broker.Mirroring.Linking;
 
@@ -31,18 +31,18 @@ internal static class LinkGauges
         void ObserveLag(ObservedMetric offsets, ObservedMetric seconds, ObservedMetric states, Func<IEnumerable<Follower>> followers)
         {
             metrics.Observe(offsets, () => Show(followers()).Select(link => Sample(link.Key, link.Sum(p => p.LagOffsets))));
-            metrics.Observe(seconds, () => Show(followers()).Select(link => Sample(link.Key, link.Max(p => p.LagSeconds))));
+            metrics.Observe(seconds, () => Show(followers()).Select(link => Sample(link.Key, link.Max(p => p.Lag.TotalSeconds))));
             metrics.Observe(states, () => Show(followers()).SelectMany(link => link.CountBy(p => p.State).Select(
                 state => MetricSample.Of(
                     state.Value, ("topic", link.Key.Topic), ("link", link.Key.Link), ("state", state.Key.ToString().ToLowerInvariant())))));
         }
 
-        IEnumerable<IGrouping<(string Topic, string Link), MirrorPartition>> Show(IEnumerable<Follower> followers)
+        IEnumerable<IGrouping<(string Topic, string Link), MirrorPartitionInfo>> Show(IEnumerable<Follower> followers)
         {
             DateTimeOffset now = services.Clock.GetUtcNow();
             return followers.Where(f => !f.IsEnded).GroupBy(f => (f.Writer.Topic, f.Report.Link), f =>
                 ReportViews.Show(f.Report with { ReportedAt = now }, now, services.Options.SyncInterval) is var shown
-                && f is Copier { Mirror.IsPaused: true } && !Follower.IsStop(shown.State) ? shown with { State = MirrorState.Paused } : shown);
+                && f is Copier { Mirror.IsPaused: true } && !Follower.IsStop(shown.State) ? shown with { State = MirroringState.Paused } : shown);
         }
     }
 

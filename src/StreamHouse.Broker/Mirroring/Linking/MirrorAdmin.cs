@@ -4,6 +4,7 @@ using StreamHouse.Broker.Mirroring.Links;
 using StreamHouse.Broker.Mirroring.Mirrors;
 using StreamHouse.Broker.Mirroring.Regions;
 using StreamHouse.Broker.Topics;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Mirrors;
@@ -22,23 +23,23 @@ internal sealed class MirrorAdmin(
 
     private IEnumerable<StoredPattern> Patterns => _book.Rows.Patterns.Where(p => p.AgentGroup == services.AgentGroup);
 
-    public Task<MirrorOverview> DescribeAsync(string? topic, CancellationToken ct) => RunAsync(
+    public Task<MirrorsInfo> DescribeAsync(string? topic, CancellationToken ct) => RunAsync(
         async () =>
         {
             TopicDescription? one = topic is null ? null : RequireTopic(topic);
             List<TopicDescription> merged = [.. (one is null ? services.Catalog.All : [one]).Where(t => t.Config.Merge != MergeKind.None)];
-            return new MirrorOverview(
-                [.. services.Ports.Links.OrderBy(l => l.Key, StringComparer.Ordinal).Select(l => new LinkInfo(l.Key, l.Value.Address))],
+            return new MirrorsInfo(
+                [.. services.Ports.Links.OrderBy(l => l.Key, StringComparer.Ordinal).Select(l => new MirrorLinkInfo(l.Key, l.Value.Address))],
                 await views.DescribeAsync(one is null ? _book.Rows.Mirrors : merged.Count > 0 ? [] : [RequireMirror(one)], ct),
                 [
-                    .. Patterns.Where(_ => one is null).Select(p => new MirrorPattern(p.Request.Link, p.Request.Pattern!, p.Problem))
+                    .. Patterns.Where(_ => one is null).Select(p => new MirrorPatternInfo(p.Request.Link, p.Request.Pattern!, p.Problem))
                         .OrderBy(p => p.Link, StringComparer.Ordinal).ThenBy(p => p.Pattern, StringComparer.Ordinal),
                 ],
                 await regions.DescribeAsync(merged, ct));
         },
         ct);
 
-    public Task<IReadOnlyList<MirrorStatus>> CreateAsync(MirrorRequest request, CancellationToken ct) => RunAsync<IReadOnlyList<MirrorStatus>>(
+    public Task<IReadOnlyList<MirrorInfo>> CreateAsync(MirrorRequest request, CancellationToken ct) => RunAsync<IReadOnlyList<MirrorInfo>>(
         async () =>
         {
             (request, IRemoteLog remote) = Check(request);
@@ -68,20 +69,20 @@ internal sealed class MirrorAdmin(
     public Task<IReadOnlyList<MirrorRequest>> ListPatternsAsync(CancellationToken ct) =>
         RunAsync(() => Task.FromResult<IReadOnlyList<MirrorRequest>>([.. Patterns.Select(p => p.Request)]), ct);
 
-    public Task<MirrorStatus> PauseAsync(string topic, CancellationToken ct) =>
+    public Task<MirrorInfo> PauseAsync(string topic, CancellationToken ct) =>
         ChangeAsync(topic, mirror => RequireFollowing(topic, mirror) with { IsPaused = true }, ct);
 
-    public Task<MirrorStatus> ResumeAsync(string topic, CancellationToken ct) =>
+    public Task<MirrorInfo> ResumeAsync(string topic, CancellationToken ct) =>
         ChangeAsync(topic, mirror => RequireUnpromoted(topic, mirror) with { IsPaused = false, Attempt = mirror.Attempt + 1 }, ct);
 
-    public Task<MirrorStatus> LimitAsync(string topic, long bytesPerSecond, CancellationToken ct) =>
+    public Task<MirrorInfo> LimitAsync(string topic, long bytesPerSecond, CancellationToken ct) =>
         ChangeAsync(topic, mirror => RequireUnpromoted(topic, mirror) with { BytesPerSecond = CheckRate(bytesPerSecond) }, ct);
 
-    public async Task<MirrorStatus> PromoteAsync(string topic, Promotion promotion, CancellationToken ct)
+    public async Task<MirrorInfo> PromoteAsync(string topic, Promotion promotion, CancellationToken ct)
     {
         if (promotion == Promotion.Planned && (await DescribeAsync(topic, ct)).Mirrors is [{ } status])
         {
-            if (status.State is not (MirrorState.Promoting or MirrorState.Promoted))
+            if (status.State is not (MirroringState.Promoting or MirroringState.Promoted))
             {
                 services.RequireLink(status.Link);
             }
@@ -103,17 +104,17 @@ internal sealed class MirrorAdmin(
         };
     }
 
-    public Task<MirrorRestart> ResetAsync(string topic, Func<TopicDescription, Task> prepareBranch, CancellationToken ct) => RunAsync(
+    public Task<MirrorRestartInfo> ResetAsync(string topic, Func<TopicDescription, Task> prepareBranch, CancellationToken ct) => RunAsync(
         async () =>
         {
             TopicDescription present = RequireTopic(topic);
             (string branch, string[] warnings) =
                 await restarts.ResetAsync(present, RequireFollowing(topic, RequireMirror(present)), prepareBranch, ct);
-            return new MirrorRestart(await StatusAsync(topic, ct) with { Warnings = warnings }, branch, 0);
+            return new MirrorRestartInfo(await StatusAsync(topic, ct) with { Warnings = warnings }, branch, 0);
         },
         ct);
 
-    public Task<MirrorRestart> FailBackAsync(MirrorRequest request, Func<TopicDescription, Task> prepareBranch, CancellationToken ct) => RunAsync(
+    public Task<MirrorRestartInfo> FailBackAsync(MirrorRequest request, Func<TopicDescription, Task> prepareBranch, CancellationToken ct) => RunAsync(
         async () =>
         {
             (request, _) = Check(request);
@@ -125,7 +126,7 @@ internal sealed class MirrorAdmin(
                 : mirror.Link == request.Link && mirror.Source == (request.Source ?? name) && mirror.Generation > 1 ? (null, 0, [])
                 : throw Invalid($"'{name}' is a mirror already. A failback runs in the region that had the topic before a promotion.");
             Invariant.Check(stray == 0 || branch is not null, "A failback keeps stray records in a branch.", services.Loops.Latch);
-            return new MirrorRestart(await StatusAsync(name, ct) with { Warnings = warnings }, branch, stray);
+            return new MirrorRestartInfo(await StatusAsync(name, ct) with { Warnings = warnings }, branch, stray);
         },
         ct);
 
@@ -204,7 +205,7 @@ internal sealed class MirrorAdmin(
         "The source has other records below the promotion, which only a failback counts as stray. These partitions had diverged",
         [
             .. (await DescribeAsync(topic, ct)).Mirrors.SelectMany(mirror => mirror.Partitions)
-                .Where(partition => partition.State == MirrorState.Diverged).Select(partition => $"{partition.Partition}"),
+                .Where(partition => partition.State == MirroringState.Diverged).Select(partition => $"{partition.Partition}"),
         ]);
 
     private (MirrorRequest, IRemoteLog) Check(MirrorRequest request)
@@ -259,7 +260,7 @@ internal sealed class MirrorAdmin(
         return await patterns.FollowAsync(pattern with { Version = pattern.Version + 1 }, remote, cluster, ct);
     }
 
-    private Task<MirrorStatus> ChangeAsync(string topic, Func<StoredMirror, StoredMirror> change, CancellationToken ct) => RunAsync(
+    private Task<MirrorInfo> ChangeAsync(string topic, Func<StoredMirror, StoredMirror> change, CancellationToken ct) => RunAsync(
         async () =>
         {
             await _book.ChangeMirrorAsync(RequireMirror(RequireTopic(topic)).Topic, change, ct);
@@ -267,7 +268,7 @@ internal sealed class MirrorAdmin(
         },
         ct);
 
-    private async Task<MirrorStatus> StatusAsync(string topic, CancellationToken ct) =>
+    private async Task<MirrorInfo> StatusAsync(string topic, CancellationToken ct) =>
         (await views.DescribeAsync([RequireMirror(RequireTopic(topic))], ct)).FirstOrDefault()
         ?? throw new BrokerException(BrokerErrorCode.UnknownTopic, $"'{topic}' was deleted.");
 

@@ -4,10 +4,10 @@ using StreamHouse.Broker.Mirroring.Following;
 using StreamHouse.Broker.Mirroring.Links;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Producers;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Diagnostics;
-using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
 
@@ -80,7 +80,7 @@ internal sealed class Copier(
         }
     }
 
-    public void Diverge(string reason) => Stall(MirrorState.Diverged, $"{reason} {ResetAdvice}");
+    public void Diverge(string reason) => Stall(MirroringState.Diverged, $"{reason} {ResetAdvice}");
 
     public override async Task OnOutOfRangeAsync(long logStart, long highWatermark, long receivedAt, CancellationToken ct)
     {
@@ -97,7 +97,7 @@ internal sealed class Copier(
         }
         else
         {
-            Stall(MirrorState.Behind, $"The source has deleted the offsets {end} to {logStart - 1} before they were copied. {ResetAdvice}");
+            Stall(MirroringState.Behind, $"The source has deleted the offsets {end} to {logStart - 1} before they were copied. {ResetAdvice}");
         }
     }
 
@@ -109,7 +109,7 @@ internal sealed class Copier(
         if (plan.LacksRecords && EpochBelow(end) is not null && await cleanup.ReadAsync(Writer.Config, ct) is var source && MayMissTombstones(source))
         {
             Stall(
-                MirrorState.Behind,
+                MirroringState.Behind,
                 $"The source was compacted, and the mirror has not caught up for its delete.retention.ms of {source.DeleteRetentionMs}. "
                 + $"If a whole copy takes longer than that, first raise delete.retention.ms at the source. {ResetAdvice}");
             return false;

@@ -3,11 +3,12 @@ using StreamHouse.Broker.Mirroring.Following;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Requests;
 using StreamHouse.Broker.Uploads;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
-using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Broker.Mirroring.Mirrors;
 
@@ -75,9 +76,9 @@ internal sealed class Copiers(LinkServices services, Uploaders uploads)
             foreach (PartitionWriter writer in topic)
             {
                 LinkReport? last = reports[writer.Partition].FirstOrDefault();
-                bool stays = last?.State is MirrorState.Behind or MirrorState.Diverged;
+                bool stays = last?.State is MirroringState.Behind or MirroringState.Diverged;
                 LinkReport first = new(
-                    new HeldLease(writer.Partition, writer.Epoch), mirror.Link, stays ? last!.State : MirrorState.Starting,
+                    new HeldLease(writer.Partition, writer.Epoch), mirror.Link, stays ? last!.State : MirroringState.Starting,
                     writer.Describe().LogEndOffset, last?.SourceOffset ?? -1, last?.CompleteAt ?? mirror.Since, default, stays ? last!.Problem : null);
                 created.Add(new Copier(writer, mirror, first, [.. epochs[writer.Partition]], cleanup, _readers, services));
             }

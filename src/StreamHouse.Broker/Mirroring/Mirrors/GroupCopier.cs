@@ -1,10 +1,11 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Mirroring.Following;
 using StreamHouse.Broker.Mirroring.Links;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Diagnostics;
-using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Broker.Mirroring.Mirrors;
 
@@ -78,8 +79,8 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
             return;
         }
         HashSet<string> deleted = [.. cluster.Topics.Where(t => t.IsMissing).Select(t => t.Name)];
-        List<(StoredMirror Mirror, MirrorStatus Status)> waiting =
-            (await DescribeAsync([.. All.Where(IsRunning)], ct)).FindAll(m => m.Status.Partitions.Any(p => p.State == MirrorState.Waiting));
+        List<(StoredMirror Mirror, MirrorInfo Status)> waiting =
+            (await DescribeAsync([.. All.Where(IsRunning)], ct)).FindAll(m => m.Status.Partitions.Any(p => p.State == MirroringState.Waiting));
         _waitingSince = waiting.ToDictionary(m => m.Mirror.Topic, m => _waitingSince.GetValueOrDefault(m.Mirror.Topic, services.Clock.GetTimestamp()));
         _stalled =
         [
@@ -103,10 +104,10 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
             return Warn(new OffsetSnapshot([], [], groups.Problem, groups.Unread, []), groups, targets, topics: null, []);
         }
         await LearnMirrorsAsync(ct);
-        List<(StoredMirror Mirror, MirrorStatus Status)> all = await DescribeAsync([.. All], ct);
+        List<(StoredMirror Mirror, MirrorInfo Status)> all = await DescribeAsync([.. All], ct);
         Dictionary<TopicPartition, long> ends = await ReadEndsAsync([.. all.Where(Counts).Select(m => m.Mirror)], ct);
         HashSet<TopicId> awaited = [.. ends.Keys.Select(p => p.Topic)];
-        List<(StoredMirror Mirror, MirrorStatus Status)> lacking =
+        List<(StoredMirror Mirror, MirrorInfo Status)> lacking =
         [
             .. await ListLackingAsync(all.FindAll(m => !awaited.Contains(m.Mirror.Topic) && !slow.Contains(m.Mirror.Topic)), ct),
             .. all.Where(m => slow.Contains(m.Mirror.Topic)),
@@ -123,7 +124,7 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
         };
         return Warn(snapshot, groups, targets, topics, lacking);
 
-        bool Counts((StoredMirror Mirror, MirrorStatus Status) one) => IsAwaited(one) && !slow.Contains(one.Mirror.Topic);
+        bool Counts((StoredMirror Mirror, MirrorInfo Status) one) => IsAwaited(one) && !slow.Contains(one.Mirror.Topic);
     }
 
     /// <summary>Ends a sentence about offsets that wait for a mirror.</summary>
@@ -163,13 +164,13 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
 
     private static bool IsRunning(StoredMirror? mirror) => mirror is { IsPaused: false, Divergence: null, Phase: not MirrorPhase.Promoted };
 
-    private bool IsAwaited((StoredMirror Mirror, MirrorStatus Status) one) => IsRunning(one.Mirror) && !Follower.IsStop(one.Status.State)
-        && !(_stalled.Contains(one.Mirror.Topic) && one.Status.Partitions.Any(p => p.State == MirrorState.Waiting));
+    private bool IsAwaited((StoredMirror Mirror, MirrorInfo Status) one) => IsRunning(one.Mirror) && !Follower.IsStop(one.Status.State)
+        && !(_stalled.Contains(one.Mirror.Topic) && one.Status.Partitions.Any(p => p.State == MirroringState.Waiting));
 
     // The source's topics are null if no group has an offset.
     private OffsetSnapshot Warn(
         OffsetSnapshot snapshot, SourceGroups groups, List<StoredMirror> targets, HashSet<string>? topics,
-        List<(StoredMirror Mirror, MirrorStatus Status)> lacking)
+        List<(StoredMirror Mirror, MirrorInfo Status)> lacking)
     {
         ILookup<string, StoredMirror> mirrors = All.Where(m => m.AgentGroup == services.AgentGroup).ToLookup(m => m.Source);
         string[] passed = [.. lacking.Where(m => m.Mirror.Phase != MirrorPhase.Promoted).Select(m => m.Mirror.Source)];
@@ -200,14 +201,14 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
         throw new LinkException("This server does not know the topic of a new mirror yet.");
     }
 
-    private async Task<List<(StoredMirror Mirror, MirrorStatus Status)>> DescribeAsync(List<StoredMirror> mirrors, CancellationToken ct) =>
+    private async Task<List<(StoredMirror Mirror, MirrorInfo Status)>> DescribeAsync(List<StoredMirror> mirrors, CancellationToken ct) =>
     [
         .. mirrors.Join(await views.DescribeAsync(mirrors, ct), m => services.Catalog.Find(m.Topic)?.Name, s => s.Topic, (m, s) => (m, s)),
     ];
 
     // A mirror that does not run knows only an old end of its source. The last end of a deleted source stays unknown.
-    private async Task<List<(StoredMirror Mirror, MirrorStatus Status)>> ListLackingAsync(
-        List<(StoredMirror Mirror, MirrorStatus Status)> passed, CancellationToken ct)
+    private async Task<List<(StoredMirror Mirror, MirrorInfo Status)>> ListLackingAsync(
+        List<(StoredMirror Mirror, MirrorInfo Status)> passed, CancellationToken ct)
     {
         ILookup<TopicId, KeyValuePair<TopicPartition, long>> ends = await TryReadEndsAsync(m => m.Mirror.Phase != MirrorPhase.Promoted);
 
@@ -219,11 +220,11 @@ internal sealed class GroupCopier(LinkServices services, string link, IRemoteLog
                 || (m.Mirror is { IsForced: true, IsRetired: false } && !forced.Contains(m.Mirror.Topic))
             : !ends.Contains(m.Mirror.Topic) || Follower.IsStop(m.Status.State) || Exceed(ends[m.Mirror.Topic], m.Status));
 
-        static bool Exceed(IEnumerable<KeyValuePair<TopicPartition, long>> there, MirrorStatus status) =>
+        static bool Exceed(IEnumerable<KeyValuePair<TopicPartition, long>> there, MirrorInfo status) =>
             there.Any(end => end.Value > (status.Partitions.ElementAtOrDefault(end.Key.Partition)?.Offset ?? 0));
 
         async Task<ILookup<TopicId, KeyValuePair<TopicPartition, long>>> TryReadEndsAsync(
-            Predicate<(StoredMirror Mirror, MirrorStatus Status)> isAsked)
+            Predicate<(StoredMirror Mirror, MirrorInfo Status)> isAsked)
         {
             Dictionary<TopicPartition, long> read = [];
             try

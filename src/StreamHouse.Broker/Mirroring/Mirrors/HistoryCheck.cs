@@ -2,9 +2,9 @@ using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Mirroring.Following;
 using StreamHouse.Broker.Mirroring.Links;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
-using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Mirroring.Mirrors;
@@ -37,12 +37,12 @@ internal static class HistoryCheck
         {
             if (Compare(copier.Mirror, cluster.ClusterId, copier.Target.TopicId, out bool isFinal) is { } other)
             {
-                copier.Stall(isFinal ? MirrorState.Diverged : MirrorState.Waiting, isFinal ? $"{other} {Copier.ResetAdvice}" : other);
+                copier.Stall(isFinal ? MirroringState.Diverged : MirroringState.Waiting, isFinal ? $"{other} {Copier.ResetAdvice}" : other);
             }
             else if (copier.Target.LeaderEpoch >= 0 && copier.Target.LeaderEpoch < copier.LastEpoch)
             {
                 // A former leader that has not heard of its successor would look like a shorter log.
-                copier.Stall(MirrorState.Waiting, "The source's leader has an older epoch than the copied records. If that lasts, reset the mirror.");
+                copier.Stall(MirroringState.Waiting, "The source's leader has an older epoch than the copied records. If that lasts, reset the mirror.");
             }
             else if (copier.LastEpoch >= 0)
             {
@@ -109,7 +109,7 @@ internal static class HistoryCheck
             if (!copier.IsChecked)
             {
                 copier.Stall(
-                    MirrorState.Waiting,
+                    MirroringState.Waiting,
                     start.Problem ?? $"The source has records below offset {copier.LogStart}, which were deleted. If that lasts, reset the mirror.");
             }
         }
@@ -122,7 +122,7 @@ internal static class HistoryCheck
         {
             if (copier.Failures >= QuietRetries)
             {
-                copier.Stall(MirrorState.Waiting, "This cluster cannot store the records now. Check its health.");
+                copier.Stall(MirroringState.Waiting, "This cluster cannot store the records now. Check its health.");
             }
             return null;
         }
@@ -134,7 +134,7 @@ internal static class HistoryCheck
         }
         catch (Exception e) when (e is BrokerException or IOException)
         {
-            copier.Stall(MirrorState.Waiting, $"The mirror cannot read its last record, to compare it with the source. {e.Message}");
+            copier.Stall(MirroringState.Waiting, $"The mirror cannot read its last record, to compare it with the source. {e.Message}");
             return null;
         }
     }
@@ -144,7 +144,7 @@ internal static class HistoryCheck
         if (end.Problem is not null || end.Offset < 0)
         {
             copier.Stall(
-                MirrorState.Waiting, end.Problem ?? "The source does not know the epoch of the copied records. If that lasts, reset the mirror.");
+                MirroringState.Waiting, end.Problem ?? "The source does not know the epoch of the copied records. If that lasts, reset the mirror.");
             return false;
         }
         if (end.Offset < copier.LogEnd || (end.Epoch >= 0 && end.Epoch != copier.LastEpoch))

@@ -63,7 +63,7 @@ internal sealed class MirrorRestarts(
         HashSet<int> diverged =
         [
             .. (await views.DescribeAsync([mirror], ct)).SelectMany(m => m.Partitions)
-                .Where(p => p.State == MirrorState.Diverged).Select(p => p.Partition),
+                .Where(p => p.State == Client.MirroringState.Diverged).Select(p => p.Partition),
 
             // A mirror that is paused or has stopped does not notice a restore at its source.
             .. isOther ? [] : await FindDivergedAsync(topic.Id, remote, source, ct),

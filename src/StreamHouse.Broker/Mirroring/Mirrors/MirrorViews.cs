@@ -1,7 +1,8 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Mirroring.Following;
-using StreamHouse.Contracts.Mirrors;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Topics;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Broker.Mirroring.Mirrors;
 
@@ -9,7 +10,7 @@ namespace StreamHouse.Broker.Mirroring.Mirrors;
 internal sealed class MirrorViews(LinkServices services, Copiers copiers)
 {
     /// <summary>Describes those of the mirrors whose topics this process serves.</summary>
-    public async Task<List<MirrorStatus>> DescribeAsync(IReadOnlyList<StoredMirror> mirrors, CancellationToken ct)
+    public async Task<List<MirrorInfo>> DescribeAsync(IReadOnlyList<StoredMirror> mirrors, CancellationToken ct)
     {
         if (mirrors.Count == 0)
         {
@@ -21,9 +22,9 @@ internal sealed class MirrorViews(LinkServices services, Copiers copiers)
             .Concat(ReportViews.OnOwnClock(stored.Reports, services.Clock)).ToLookup(r => r.Lease.Partition);
         Dictionary<TopicPartition, PromotedPartition> promoted = stored.Promotions.ToDictionary(p => p.Partition);
         ILookup<TopicId, QueueRow> queues = (await services.ListQueuesAsync(ct)).Where(row => row.IsCopied).ToLookup(row => row.Partition.Topic);
-        return [.. mirrors.Select(Describe).OfType<MirrorStatus>().OrderBy(m => m.Topic, StringComparer.Ordinal)];
+        return [.. mirrors.Select(Describe).OfType<MirrorInfo>().OrderBy(m => m.Topic, StringComparer.Ordinal)];
 
-        MirrorStatus? Describe(StoredMirror mirror) => services.Catalog.Find(mirror.Topic) is not { } topic ? null : Summarize(
+        MirrorInfo? Describe(StoredMirror mirror) => services.Catalog.Find(mirror.Topic) is not { } topic ? null : Summarize(
             mirror, topic, queues[topic.Id],
             [
                 .. Enumerable.Range(0, mirror.PromotedPartitions > 0 ? mirror.PromotedPartitions : topic.Partitions)
@@ -32,30 +33,35 @@ internal sealed class MirrorViews(LinkServices services, Copiers copiers)
 
                 // All records of a partition that only the former source has are stray.
                 .. (mirror is { IsRetired: false, PromotedPartitions: > 0, SourceEnds: { } ends } ? ends : []).Index().Skip(mirror.PromotedPartitions)
-                    .Select(end => new MirrorPartition(end.Index, MirrorState.Promoted, 0, end.Item, 0, null)),
+                    .Select(end => ReportViews.Of(end.Index, MirroringState.Promoted, 0, end.Item)),
             ]);
     }
 
-    private static MirrorStatus Summarize(StoredMirror mirror, TopicDescription topic, IEnumerable<QueueRow> queues, List<MirrorPartition> partitions)
+    private static MirrorInfo Summarize(StoredMirror mirror, TopicDescription topic, IEnumerable<QueueRow> queues, List<MirrorPartitionInfo> partitions)
     {
-        MirrorState worst = ReportViews.Worst(partitions).State;
+        MirroringState worst = ReportViews.Worst(partitions).State;
         bool isPromoting = mirror.Phase == MirrorPhase.Sealing && !Follower.IsStop(worst);
         string? problem = mirror.Phase switch
         {
-            MirrorPhase.Promoted => worst == MirrorState.Promoted ? null : "The leaders of this cluster upload the last copies.",
+            MirrorPhase.Promoted => worst == MirroringState.Promoted ? null : "The leaders of this cluster upload the last copies.",
             _ when Follower.IsStop(worst) => ReportViews.ProblemOf(partitions),
             MirrorPhase.Sealing => mirror.Waiting,
             MirrorPhase.Unsealing => $"The source may still be sealed. {mirror.Waiting}".TrimEnd(),
             _ => mirror.IsPaused ? null : ReportViews.ProblemOf(partitions) ?? mirror.SyncProblem,
         };
-        return new MirrorStatus(topic.Name, mirror.Link, mirror.Source, isPromoting ? MirrorState.Promoting : worst, problem, partitions)
+        return new MirrorInfo(topic.Name, mirror.Link, mirror.Source, isPromoting ? MirroringState.Promoting : worst, problem)
         {
             Groups = mirror.Groups, CopiesAcls = mirror.CopiesAcls, BytesPerSecond = mirror.BytesPerSecond, IsForced = mirror.IsForced,
             Warnings = [.. Warnings.Split(mirror.RecordWarnings), .. Warnings.Split(mirror.GroupWarnings), .. Warnings.OfQueues(queues, partitions)],
+            LagOffsets = partitions.Sum(static p => p.LagOffsets),
+            Lag = partitions.Max(static p => p.Lag),
+            StrayOffsets = partitions.Sum(static p => p.StrayOffsets),
+            PartitionCount = partitions.Count,
+            Partitions = partitions,
         };
     }
 
-    private MirrorPartition Show(StoredMirror mirror, TopicPartition partition, LinkReport? report, PromotedPartition? promoted, DateTimeOffset now)
+    private MirrorPartitionInfo Show(StoredMirror mirror, TopicPartition partition, LinkReport? report, PromotedPartition? promoted, DateTimeOffset now)
     {
         if (promoted is not null)
         {
@@ -63,12 +69,12 @@ internal sealed class MirrorViews(LinkServices services, Copiers copiers)
                 : partition.Partition < mirror.SourceEnds?.Count ? mirror.SourceEnds[partition.Partition]
                 : mirror.IsForced ? Math.Max(promoted.SourceOffset, report?.SourceOffset ?? -1)
                 : promoted.Offset;
-            return new MirrorPartition(partition.Partition, MirrorState.Promoted, promoted.Offset, seen, 0, null);
+            return ReportViews.Of(partition.Partition, MirroringState.Promoted, promoted.Offset, seen);
         }
-        report ??= new LinkReport(new HeldLease(partition, 0), mirror.Link, MirrorState.Starting, 0, -1, mirror.Since, now, null);
-        MirrorPartition shown = ReportViews.Show(report, now, services.Options.SyncInterval);
-        return mirror.Phase == MirrorPhase.Promoted ? shown with { State = MirrorState.Promoting, Problem = null }
+        report ??= new LinkReport(new HeldLease(partition, 0), mirror.Link, MirroringState.Starting, 0, -1, mirror.Since, now, null);
+        MirrorPartitionInfo shown = ReportViews.Show(report, now, services.Options.SyncInterval);
+        return mirror.Phase == MirrorPhase.Promoted ? shown with { State = MirroringState.Promoting, Problem = null }
             : !mirror.IsPaused || Follower.IsStop(shown.State) ? shown
-            : shown with { State = MirrorState.Paused, Problem = null };
+            : shown with { State = MirroringState.Paused, Problem = null };
     }
 }

@@ -3,6 +3,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Mirroring.Following;
 using StreamHouse.Broker.Mirroring.Links;
 using StreamHouse.Broker.Topics;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Mirrors;
@@ -131,10 +132,10 @@ internal sealed class Promoter(
         IReadOnlyList<PartitionStatus> logs = await partitions.ReadAsync(mirror.Topic, ct);
         List<int> lacking = [.. Enumerable.Range(0, Math.Max(ends.Count, logs.Count)).Where(p => p >= logs.Count || p >= ends.Count
             || logs[p].HighWatermark != ends[p])];
-        MirrorStatus? status = (await views.DescribeAsync([mirror], ct)).FirstOrDefault();
+        MirrorInfo? status = (await views.DescribeAsync([mirror], ct)).FirstOrDefault();
         return status is null || Follower.IsStop(status.State) ? status?.Problem ?? "The mirror has stopped."
             : lacking.Count > 0 ? $"The mirror lacks the last records of {Name(lacking)}. {ReportViews.ProblemOf(status.Partitions)}".TrimEnd()
-            : status.Partitions.Any(p => p.State != MirrorState.Copying)
+            : status.Partitions.Any(p => p.State != MirroringState.Copying)
                 ? $"The mirror has not compared its history with the source yet. {ReportViews.ProblemOf(status.Partitions)}".TrimEnd()
             : await CompareStartsAsync(mirror, source, ct) ?? await CopySchemasAsync(mirror, ct) ?? await TakeOverAsync(mirror, source, ct);
     }

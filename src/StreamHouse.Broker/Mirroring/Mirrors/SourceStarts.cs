@@ -2,6 +2,7 @@ using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Mirroring.Following;
 using StreamHouse.Broker.Mirroring.Links;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
@@ -95,7 +96,7 @@ internal static class SourceStarts
         catch (Exception e) when (e is IOException or BrokerException)
         {
             string problem = $"The mirror cannot check the history and the masks of its source. {e.Message}";
-            Array.ForEach(topic, copier => copier.Stall(MirrorState.Waiting, problem));
+            Array.ForEach(topic, copier => copier.Stall(MirroringState.Waiting, problem));
             return false;
         }
     }

@@ -3,7 +3,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Mirroring.Following;
 using StreamHouse.Broker.Mirroring.Links;
 using StreamHouse.Broker.Topics;
-using StreamHouse.Contracts.Mirrors;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 
@@ -22,7 +22,7 @@ internal sealed class Stewards(
     private readonly List<(string Link, AsyncSignal Promotions)> _links =
         [.. services.Ports.Links.Keys.Order(StringComparer.Ordinal).Select(link => (link, new AsyncSignal(services.Clock)))];
 
-    private readonly IReadOnlyList<MirrorStatus>?[] _promoted = new IReadOnlyList<MirrorStatus>?[services.Ports.Links.Count];
+    private readonly IReadOnlyList<MirrorInfo>?[] _promoted = new IReadOnlyList<MirrorInfo>?[services.Ports.Links.Count];
 
     private readonly OffsetRounds?[] _rounds = new OffsetRounds?[services.Ports.Links.Count];
 
@@ -40,7 +40,7 @@ internal sealed class Stewards(
         select (topic.Name, link.Item.Link, services.Clock.GetElapsedTime(copied.Value));
 
     /// <summary>The promoted mirrors, as last seen. Empty in the other processes.</summary>
-    public IEnumerable<MirrorStatus> Promoted => _promoted.SelectMany(link => link ?? []);
+    public IEnumerable<MirrorInfo> Promoted => _promoted.SelectMany(link => link ?? []);
 
     public void Start(CancellationToken ct)
     {

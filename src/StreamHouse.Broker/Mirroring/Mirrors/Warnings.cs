@@ -1,7 +1,7 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Mirroring.Following;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Groups;
-using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Mirroring.Mirrors;
@@ -80,7 +80,7 @@ internal static class Warnings
     public static string? Describe(string finding, string[] items) => items.Length == 0 ? null : $"{finding}: {List(items)}.";
 
     /// <summary>Says how many records each copied queue delivers after a promotion. The source may have finished some of them.</summary>
-    public static string[] OfQueues(IEnumerable<QueueRow> copied, List<MirrorPartition> partitions)
+    public static string[] OfQueues(IEnumerable<QueueRow> copied, List<MirrorPartitionInfo> partitions)
     {
         return Split(Join([Describe(
             "Queues deliver all records from their oldest unfinished ones on. Any of these that the source has finished run again",

@@ -1,17 +1,18 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Mirroring.Following;
 using StreamHouse.Broker.Mirroring.Links;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Mirroring.Regions;
 
 /// <summary>What another region says about its copy of an active-active topic.</summary>
-/// <param name="State"><see cref="MirrorState.Copying"/> if its records may be merged.</param>
+/// <param name="State"><see cref="MirroringState.Copying"/> if its records may be merged.</param>
 /// <param name="Problem">Why not.</param>
 /// <param name="Replica">Its replica id.</param>
 /// <param name="HasSameRegions">Whether it names the same regions.</param>
-internal sealed record PeerFacts(MirrorState State, string? Problem, long Replica = 0, bool HasSameRegions = false)
+internal sealed record PeerFacts(MirroringState State, string? Problem, long Replica = 0, bool HasSameRegions = false)
 {
     /// <summary>Compares the two copies.</summary>
     /// <param name="topic">The local topic.</param>
@@ -27,11 +28,11 @@ internal sealed record PeerFacts(MirrorState State, string? Problem, long Replic
         string? problem = Differs(TopicConfig.MergeName) ?? Differs(TopicConfig.PartitionerName) ?? FindMismatch() ?? FindLostHistory();
         if (problem is not null)
         {
-            return new PeerFacts(MirrorState.Failed, problem);
+            return new PeerFacts(MirroringState.Failed, problem);
         }
         return FactText.ReadNumber(settings, LinkFacts.Replica) is { } replica and not 0
-            ? new PeerFacts(MirrorState.Copying, null, replica, regions.SequenceEqual(topic.Config.Regions))
-            : new PeerFacts(MirrorState.Waiting, "The other region has not opened the topic yet.");
+            ? new PeerFacts(MirroringState.Copying, null, replica, regions.SequenceEqual(topic.Config.Regions))
+            : new PeerFacts(MirroringState.Waiting, "The other region has not opened the topic yet.");
 
         string? FindMismatch()
         {

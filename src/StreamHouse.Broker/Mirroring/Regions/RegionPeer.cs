@@ -1,8 +1,8 @@
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Mirroring.Following;
 using StreamHouse.Broker.Mirroring.Links;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Mirroring.Regions;
@@ -59,12 +59,12 @@ internal sealed class RegionPeer(TopicId topic, string name, string own, Replica
             || services.Book.FindRegion(topic) is not { Replica: not 0 } row)
         {
             return new PeerFacts(
-                MirrorState.Waiting, Remote is null ? LinkServices.ExplainMissing(name) : "This region has not opened the topic yet.");
+                MirroringState.Waiting, Remote is null ? LinkServices.ExplainMissing(name) : "This region has not opened the topic yet.");
         }
         described ??= await remote.DescribeAsync([local.Name], ct);
         if (described.Topics.FirstOrDefault(t => t.Name == local.Name) is not { Problem: null } theirs)
         {
-            return new PeerFacts(MirrorState.Waiting, $"The other region does not show '{local.Name}'. Create it there with the same settings.");
+            return new PeerFacts(MirroringState.Waiting, $"The other region does not show '{local.Name}'. Create it there with the same settings.");
         }
         IReadOnlyDictionary<string, string> settings = await remote.ReadSettingsAsync(local.Name, ct) ?? new Dictionary<string, string>();
         PeerFacts facts = PeerFacts.Judge(local, row, own, theirs, settings);
@@ -134,7 +134,7 @@ internal sealed class RegionPeer(TopicId topic, string name, string own, Replica
         }
         catch (Exception e) when (e is IOException or BrokerException)
         {
-            facts = new PeerFacts(MirrorState.Waiting, e.Message);
+            facts = new PeerFacts(MirroringState.Waiting, e.Message);
         }
         if (facts.Problem is not { } problem)
         {

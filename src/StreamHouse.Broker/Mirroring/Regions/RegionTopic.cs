@@ -3,7 +3,7 @@ using StreamHouse.Broker.Mirroring.Convergence;
 using StreamHouse.Broker.Mirroring.Following;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Topics;
-using StreamHouse.Contracts.Mirrors;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Mirroring.Regions;
@@ -83,7 +83,7 @@ internal sealed class RegionTopic(
             {
                 if (own is null)
                 {
-                    follower.Stall(MirrorState.Waiting, "This server cannot tell its region. Add the missing links, or set Regions:Name.");
+                    follower.Stall(MirroringState.Waiting, "This server cannot tell its region. Add the missing links, or set Regions:Name.");
                     continue;
                 }
                 readers.Add(follower, ct);
@@ -93,7 +93,7 @@ internal sealed class RegionTopic(
 
     private RegionFollower Create(PartitionWriter writer, RegionPeer peer) => new(
         writer, new LinkReport(
-            new HeldLease(writer.Partition, writer.Epoch), peer.Name, MirrorState.Starting, 0, -1, services.Clock.GetUtcNow(), default, null),
+            new HeldLease(writer.Partition, writer.Epoch), peer.Name, MirroringState.Starting, 0, -1, services.Clock.GetUtcNow(), default, null),
         peer, services.Probe.DecompressedBytesMax, loaded, services.Clock, services.Loops.Latch);
 
     private async Task LoadAsync(PartitionWriter writer, TopicDescription topic, CancellationToken ct)

@@ -2,8 +2,9 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Mirroring.Following;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Topics;
-using StreamHouse.Contracts.Mirrors;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Topics;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Broker.Mirroring.Regions;
 
@@ -38,7 +39,7 @@ internal sealed class RegionTopics(LinkServices services, RegionRules rules, Sta
     }
 
     /// <summary>Describes the links of some topics, from the stored reports and the fresher ones of this process.</summary>
-    public async Task<List<RegionStatus>> DescribeAsync(List<TopicDescription> topics, CancellationToken ct)
+    public async Task<List<RegionLinkInfo>> DescribeAsync(List<TopicDescription> topics, CancellationToken ct)
     {
         if (topics.Count == 0)
         {
@@ -50,17 +51,22 @@ internal sealed class RegionTopics(LinkServices services, RegionRules rules, Sta
             .Concat(ReportViews.OnOwnClock(stored, services.Clock)).ToLookup(r => (r.Lease.Partition, r.Link));
         return [.. topics.SelectMany(topic => topic.Config.Regions.Where(r => r != rules.FindOwn(topic.Config)), Describe)];
 
-        RegionStatus Describe(TopicDescription topic, string link)
+        RegionLinkInfo Describe(TopicDescription topic, string link)
         {
-            List<MirrorPartition> partitions =
+            List<MirrorPartitionInfo> partitions =
             [
                 .. Enumerable.Range(0, topic.Partitions).Select(p => reports[(new TopicPartition(topic.Id, p), link)].FirstOrDefault() is { } report
                     ? ReportViews.Show(report, now, services.Options.SyncInterval)
-                    : new MirrorPartition(p, MirrorState.Starting, 0, -1, 0, null)),
+                    : ReportViews.Of(p, MirroringState.Starting, 0, -1)),
             ];
-            return new RegionStatus(
-                topic.Name, link, topic.Config[TopicConfig.MergeName], ReportViews.Worst(partitions).State, ReportViews.ProblemOf(partitions),
-                partitions);
+            return new RegionLinkInfo(
+                topic.Name, link, topic.Config[TopicConfig.MergeName], ReportViews.Worst(partitions).State, ReportViews.ProblemOf(partitions))
+            {
+                LagOffsets = partitions.Sum(static p => p.LagOffsets),
+                Lag = partitions.Max(static p => p.Lag),
+                PartitionCount = partitions.Count,
+                Partitions = partitions,
+            };
         }
     }
 }

@@ -2,8 +2,8 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Mirroring.Convergence;
 using StreamHouse.Broker.Mirroring.Following;
 using StreamHouse.Broker.Partitions;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Diagnostics;
-using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Mirroring.Regions;
@@ -57,7 +57,7 @@ internal sealed class ReplicaIds(TopicId topic, LinkServices services)
             state.Confirm(row.Replica);
         }
         else if (heldSince is { } since
-            && (services.Clock.GetElapsedTime(since) >= HoldMax || followers.Any(static f => f.Report.State is not (MirrorState.Starting or MirrorState.Copying))))
+            && (services.Clock.GetElapsedTime(since) >= HoldMax || followers.Any(static f => f.Report.State is not (MirroringState.Starting or MirroringState.Copying))))
         {
             state.EndHold();
         }

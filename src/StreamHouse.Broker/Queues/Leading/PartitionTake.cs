@@ -3,8 +3,8 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Queues;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Records;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Broker.Queues.Leading;
 
@@ -56,7 +56,7 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
             while (GoesOn && FindUnhashed() is { } unhashed)
             {
                 (_at, _isFresh) = (unhashed, false);
-                await SharedThread.LeaveAsync();
+                await CurrentWork.MayBeLongAsync();
                 await reader.ReadAsync(queue, _at, ReadBytesMax / 16, IsolationLevel.ReadUncommitted, Hash);
             }
 
@@ -77,7 +77,7 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
                 _isFresh &= known is not null && !isLong;
                 if (isLong)
                 {
-                    await SharedThread.LeaveAsync();
+                    await CurrentWork.MayBeLongAsync();
                 }
 
                 if (known is not null)
@@ -191,7 +191,7 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
     // The log has lost a record that is due. If it was redriven, its letter stands in for it. Otherwise the next refresh lets it expire.
     private async Task VisitLetterAsync(long offset)
     {
-        await SharedThread.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         _isFresh = false;
         try
         {

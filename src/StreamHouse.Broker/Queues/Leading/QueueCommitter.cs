@@ -1,7 +1,7 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
-using StreamHouse.Contracts.Threading;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Broker.Queues.Leading;
 
@@ -43,7 +43,7 @@ internal sealed class QueueCommitter(QueueServices services)
     private async Task StartAsync()
     {
         // An event loop first starts the other requests that it has received, so that they share the commit.
-        if (SharedThread.IsCurrent)
+        if (CurrentWork.MustBeShort)
         {
             await Task.Yield();
         }
@@ -64,7 +64,7 @@ internal sealed class QueueCommitter(QueueServices services)
                 QueuePartition queue = Next();
                 if (!queue.IsSmall || bytes > QueueReader.ShortBytesMax)
                 {
-                    await SharedThread.LeaveAsync();
+                    await CurrentWork.MayBeLongAsync();
                 }
 
                 if (queue.BeginWrite() is { } write)

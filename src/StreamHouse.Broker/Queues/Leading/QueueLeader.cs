@@ -5,8 +5,8 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Queues;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Broker.Queues.Leading;
 
@@ -68,7 +68,7 @@ internal sealed class QueueLeader(
         OpenedQueue[]? opened = queues.FindSmall(call, Math.Max(call.Resets, services.Resets));
         if (opened is null)
         {
-            await SharedThread.LeaveAsync();
+            await CurrentWork.MayBeLongAsync();
             opened = await OpenAllAsync(call, [.. call.Settlements.Select(static s => s.Partition), .. call.Partitions]);
         }
 

@@ -1,7 +1,7 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Records;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Broker.Queues.Leading;
 
@@ -31,9 +31,9 @@ internal sealed class QueueReader(IPartitions led, DecodedBatches decoded, Lette
                     ? new BrokerException(BrokerErrorCode.Overloaded, $"Offset {offset} of {queue.Writer.Name} cannot be read now. Retry.")
                     : new BrokerException(fetch.Error, fetch.Message!);
             }
-            if (SharedThread.IsCurrent && (fetch.Bytes > ShortBytesMax || !FetchedBatches.Walk(fetch, IsPlain)))
+            if (CurrentWork.MustBeShort && (fetch.Bytes > ShortBytesMax || !FetchedBatches.Walk(fetch, IsPlain)))
             {
-                await SharedThread.LeaveAsync();
+                await CurrentWork.MayBeLongAsync();
             }
 
             FetchedBatches.Walk(fetch, visit);

@@ -3,8 +3,8 @@ using StreamHouse.Broker.Remote;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Queues;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Broker.Queues.Serving;
 
@@ -48,7 +48,7 @@ internal sealed class LongPoll(QueueServices services, QueueRoutes routes, TakeR
     {
         if (forwards)
         {
-            await SharedThread.LeaveAsync();
+            await CurrentWork.MayBeLongAsync();
         }
 
         _settled.AsSpan().Fill(BrokerErrorCode.NotLeader);
@@ -157,7 +157,7 @@ internal sealed class LongPoll(QueueServices services, QueueRoutes routes, TakeR
             return false;
         }
 
-        await SharedThread.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         await (_hasPaused ? Task.CompletedTask : AwaitReadyAsync(ct));
         AddNewPartitions();
         return !ct.IsCancellationRequested;

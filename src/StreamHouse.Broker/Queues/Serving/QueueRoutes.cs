@@ -5,8 +5,8 @@ using StreamHouse.Broker.Remote;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Queues;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Broker.Queues.Serving;
 
@@ -57,7 +57,7 @@ internal sealed class QueueRoutes(QueueServices services, LedQueues queues, Queu
     /// </summary>
     public async Task SettleRestAsync(string group, IReadOnlyList<Settlement> settlements, BrokerErrorCode[] outcomes, CancellationToken ct)
     {
-        await SharedThread.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         long began = services.Clock.GetTimestamp();
         for (bool isFirst = true; Array.IndexOf(outcomes, BrokerErrorCode.NotLeader) >= 0 && (isFirst || MayRetry(began, ct)); isFirst = false)
         {

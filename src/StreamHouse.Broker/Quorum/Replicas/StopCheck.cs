@@ -1,7 +1,10 @@
 using StreamHouse.Broker.Cluster;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
+using NodeSeat = StreamHouse.Contracts.Cluster.NodeSeat;
+using NodeState = StreamHouse.Contracts.Cluster.NodeState;
 
 namespace StreamHouse.Broker.Quorum.Replicas;
 
@@ -15,6 +18,11 @@ internal sealed class StopCheck(NodesReport? nodes, ClusterView view)
 
     /// <summary>A smaller group has no majority without any one of its members.</summary>
     private const int GroupMin = 3;
+
+    // The kinds of obstacles.
+    private const string Voters = "voters";
+    private const string Replicas = "replicas";
+    private const string Copies = "copies";
 
     private readonly ILookup<string, Held> _held = (
         from row in view.Leases.OrderBy(row => row.GroupId)
@@ -33,14 +41,14 @@ internal sealed class StopCheck(NodesReport? nodes, ClusterView view)
 
     /// <summary>Judges one node, or each by itself if the name is null.</summary>
     /// <exception cref="BrokerException">The name is unknown.</exception>
-    public IReadOnlyList<NodeVerdict> Judge(string? name)
+    public IReadOnlyList<NodeCheck> Judge(string? name)
     {
         string[] names = [.. nodes is null ? view.Holders.Select(h => h.AgentId).Union(view.Nodes.Select(n => n.AgentId)) : _present.Select(n => n.Name)];
         if (name is not null && !names.Contains(name) && nodes is not { Leader: null })
         {
             throw new BrokerException(BrokerErrorCode.InvalidRequest, $"The cluster has no node '{name}'. Its nodes are {string.Join(", ", names)}.");
         }
-        return [.. (name is null ? names : [name]).Select(each => new NodeVerdict(each, [.. FindObstacles(each).OfType<NodeObstacle>()]))];
+        return [.. (name is null ? names : [name]).Select(JudgeOne)];
     }
 
     /// <summary>Says what a started node still has to regain before another one may stop. Null if nothing.</summary>
@@ -69,7 +77,7 @@ internal sealed class StopCheck(NodesReport? nodes, ClusterView view)
     public string? ExplainLeave(string name)
     {
         Held[] offline = [.. _held[name].Where(h => !h.HasLeader)];
-        Held[] waiting = [.. _held[name].Where(h => h.Partition.Replicas.Any(r => r is { IsRemoving: false, Role: ReplicaRole.Offline } && r != h.Own))];
+        Held[] waiting = [.. _held[name].Where(h => h.Partition.Replicas.Any(r => r is { IsRemoving: false, Role: PartitionRole.Offline } && r != h.Own))];
         if (offline is [var first, ..])
         {
             return $"Its replicas of {List(offline)} cannot move without a leader. {first.Name}: {ReplicaViews.ExplainOffline(first.Partition)}";
@@ -89,13 +97,21 @@ internal sealed class StopCheck(NodesReport? nodes, ClusterView view)
         var many => $"{string.Join(", ", many[..5])} and {many.Length - 5} more",
     };
 
+    private static NodeCheckObstacle Against(string kind, string detail, bool blocksStop = true) => new(kind, detail, blocksStop, WaitHelps: blocksStop);
+
     private static bool Works(NodeReport node) => node is { IsLive: true, IsStalled: false, State: not NodeState.Left };
 
-    private IEnumerable<NodeObstacle?> FindObstacles(string name)
+    private NodeCheck JudgeOne(string name)
+    {
+        NodeCheckObstacle[] obstacles = [.. FindObstacles(name).OfType<NodeCheckObstacle>()];
+        return new(name, MayStop: !obstacles.Any(static o => o.BlocksStop), MayWipe: obstacles.Length == 0, obstacles);
+    }
+
+    private IEnumerable<NodeCheckObstacle?> FindObstacles(string name)
     {
         if (nodes is { Leader: null })
         {
-            return [new(NodeObstacle.Voters, "The cluster has no leader, so its state is unknown. Start the voters that are down.")];
+            return [Against(Voters, "The cluster has no leader, so its state is unknown. Start the voters that are down.")];
         }
         return Array.Find(_present, n => n.Name == name) is { } node
             ? [CheckVote(node), CheckSight(node), .. CheckReplicas(name), CheckCopies(node), CheckLost()]
@@ -103,7 +119,7 @@ internal sealed class StopCheck(NodesReport? nodes, ClusterView view)
     }
 
     // A voter that has left keeps its place in the majority until its seat has moved.
-    private NodeObstacle? CheckVote(NodeReport node)
+    private NodeCheckObstacle? CheckVote(NodeReport node)
     {
         NodeReport[] others = [.. nodes!.Nodes.Where(n => n.Seat == NodeSeat.Voter && n.Id != node.Id)];
         string[] unable = [.. others.Where(n => !Works(n) || n.EntriesBehind > EntriesBehindMax).Select(n => n.Name)];
@@ -114,20 +130,20 @@ internal sealed class StopCheck(NodesReport? nodes, ClusterView view)
         }
         if (others.Length == 0 && nodes.VotersWanted == 1)
         {
-            return new(
-                NodeObstacle.Voters, "It is the only voter. The cluster pauses without it, and its folder has the only metadata.", BlocksStop: false);
+            return Against(
+                Voters, "It is the only voter. The cluster pauses without it, and its folder has the only metadata.", blocksStop: false);
         }
         string cure = unable.Length > 0 ? $"Start these, or wait until they vote: {string.Join(", ", unable)}." : "Wait until more nodes vote.";
-        return new(NodeObstacle.Voters, $"The other voters have no majority without it. {cure}");
+        return Against(Voters, $"The other voters have no majority without it. {cure}");
     }
 
     // A view omits the other agent groups.
-    private NodeObstacle? CheckSight(NodeReport node) => view.Holders.Count == 0 || !node.IsLive
+    private NodeCheckObstacle? CheckSight(NodeReport node) => view.Holders.Count == 0 || !node.IsLive
         || view.Holders.Any(h => h.AgentId == node.Name) || view.Nodes.Any(n => n.AgentId == node.Name)
         ? null
-        : new(NodeObstacle.Replicas, "This server does not see its replicas. Wait until it has started, or ask a server of its agent group.");
+        : Against(Replicas, "This server does not see its replicas. Wait until it has started, or ask a server of its agent group.");
 
-    private IEnumerable<NodeObstacle?> CheckReplicas(string name)
+    private IEnumerable<NodeCheckObstacle?> CheckReplicas(string name)
     {
         ILookup<bool, Held> byFragility = _held[name].ToLookup(h => h.Partition is { Step: MoveStep.None, Factor: < GroupMin });
         ILookup<bool, Held> movingByLeader = byFragility[false].Where(h => h.Partition.Step != MoveStep.None).ToLookup(h => h.HasLeader);
@@ -145,8 +161,8 @@ internal sealed class StopCheck(NodesReport? nodes, ClusterView view)
                 blocksStop: false),
         ];
 
-        static NodeObstacle? Of(IEnumerable<Held> held, string problem, bool blocksStop = true) =>
-            List(held) is { } names ? new(NodeObstacle.Replicas, $"Its replicas of {names} {problem}", blocksStop) : null;
+        static NodeCheckObstacle? Of(IEnumerable<Held> held, string problem, bool blocksStop = true) =>
+            List(held) is { } names ? Against(Replicas, $"Its replicas of {names} {problem}", blocksStop) : null;
     }
 
     // A topic whose min.insync.replicas equals its factor has chosen to pause during every stop.
@@ -159,46 +175,43 @@ internal sealed class StopCheck(NodesReport? nodes, ClusterView view)
         return others >= Math.Max((factor / 2) + 1, Math.Min(held.Topic.Config.MinInSyncReplicas, factor - 1));
     }
 
-    private NodeObstacle? CheckCopies(NodeReport node)
+    private NodeCheckObstacle? CheckCopies(NodeReport node)
     {
         if (!nodes!.CountsScarcity)
         {
             return nodes.MissingCopies > 0 || _present.Any(n => n.Id != node.Id && (!n.IsLive || n.Progress.Length > 0))
-                ? new(NodeObstacle.Copies, "Other nodes are down, or lack copies of objects. See 'streamctl node list'.")
+                ? Against(Copies, "Other nodes are down, or lack copies of objects. See 'streamctl node list'.")
                 : nodes.CopiesWanted == 1 && node.Copies > 0 ? OnlyCopies(node.Copies) : null;
         }
         return node.ScarceObjects switch
         {
-            null => new(NodeObstacle.Copies, "The nodes have changed, and the leader has not counted the copies again. Wait."),
+            null => Against(Copies, "The nodes have changed, and the leader has not counted the copies again. Wait."),
             0 => null,
             { } scarce when nodes.CopiesWanted == 1 || _present.Length == 1 => OnlyCopies(scarce),
-            { } scarce => new(
-                NodeObstacle.Copies, $"{scarce} of its objects have too few copies on other nodes. Start the nodes that are down, and wait for repair."),
+            { } scarce => Against(
+                Copies, $"{scarce} of its objects have too few copies on other nodes. Start the nodes that are down, and wait for repair."),
         };
 
-        static NodeObstacle OnlyCopies(long objects) =>
-            new(NodeObstacle.Copies, $"It has the only copy of {objects} objects. Raise Objects:Copies, or let it leave.", BlocksStop: false);
+        static NodeCheckObstacle OnlyCopies(long objects) =>
+            Against(Copies, $"It has the only copy of {objects} objects. Raise Objects:Copies, or let it leave.", blocksStop: false);
     }
 
-    private NodeObstacle? CheckParked(string name) => !HasParkedObjects || view.Holders.All(h => h.AgentId != name) ? null : new(
-        NodeObstacle.Copies, "Records are parked in the servers' folders. Keep all folders until the bucket is back, and has taken them.",
-        BlocksStop: false)
-    {
-        WaitHelps = true,
-    };
+    private NodeCheckObstacle? CheckParked(string name) => !HasParkedObjects || view.Holders.All(h => h.AgentId != name) ? null : new(
+        Copies, "Records are parked in the servers' folders. Keep all folders until the bucket is back, and has taken them.",
+        BlocksStop: false, WaitHelps: true);
 
-    private NodeObstacle? CheckLost() => nodes!.LostObjects == 0 ? null : new(
-        NodeObstacle.Copies, $"Objects without a sound copy: {nodes.LostObjects}. Keep all folders until you have restored them, or trimmed their records.",
-        BlocksStop: false);
+    private NodeCheckObstacle? CheckLost() => nodes!.LostObjects == 0 ? null : Against(
+        Copies, $"Objects without a sound copy: {nodes.LostObjects}. Keep all folders until you have restored them, or trimmed their records.",
+        blocksStop: false);
 
     private sealed record Held(TopicDescription Topic, int Number, PartitionReplicas Partition, ReplicaInfo Own)
     {
         public string Name => $"{Topic.Name}/{Number}";
 
-        public bool HasLeader => Partition.Replicas.Any(static r => r.Role == ReplicaRole.Leader);
+        public bool HasLeader => Partition.Replicas.Any(static r => r.Role == PartitionRole.Leader);
 
         /// <summary>Whether the partition misses this replica, and has the majority that can bring it up to date.</summary>
         public bool CatchesUp => !Own.IsInSync && !Own.IsRemoving && (!Own.IsAdding || Partition.IsFilling)
-            && (HasLeader || Partition.Replicas.Count(static r => r.Role == ReplicaRole.Follower) * 2 > Partition.Replicas.Count);
+            && (HasLeader || Partition.Replicas.Count(static r => r.Role == PartitionRole.Follower) * 2 > Partition.Replicas.Count);
     }
 }

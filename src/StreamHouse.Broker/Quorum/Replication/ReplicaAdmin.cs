@@ -249,7 +249,7 @@ internal sealed class ReplicaAdmin(
         }
 
         bool IsOpen(IReadOnlyList<ReplicaInfo> replicas) =>
-            replicas.Take(needsFirst ? 1 : replicas.Count).Any(r => r is { Role: ReplicaRole.Leader, LagRecords: not null });
+            replicas.Take(needsFirst ? 1 : replicas.Count).Any(r => r is { Role: Client.PartitionRole.Leader, LagRecords: not null });
     }
 
     private async Task<ClusterView> ReadAsync()

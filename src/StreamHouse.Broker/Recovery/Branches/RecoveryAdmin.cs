@@ -1,6 +1,7 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Recovery.Checkpoints;
 using StreamHouse.Broker.Segments;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Recovery;
 using StreamHouse.Contracts.Topics;
@@ -23,7 +24,7 @@ internal sealed class RecoveryAdmin(CheckpointServices services, CheckpointReque
             obstacle ?? state.Failure);
     });
 
-    public Task<CheckpointEntry> CreateCheckpointAsync(CancellationToken ct) =>
+    public Task<CheckpointInfo> CreateCheckpointAsync(CancellationToken ct) =>
         StorageFaults.TranslateAsync(async () => (await requests.ChooseAsync(at: null, ct)).Entry);
 
     public Task<BackupHold> HoldAsync(DateTimeOffset? at, CancellationToken ct) => StorageFaults.TranslateAsync(async () =>

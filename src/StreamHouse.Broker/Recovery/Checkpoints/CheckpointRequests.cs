@@ -1,8 +1,8 @@
 using StreamHouse.Broker.Async;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
-using StreamHouse.Contracts.Recovery;
 
 namespace StreamHouse.Broker.Recovery.Checkpoints;
 
@@ -90,11 +90,11 @@ internal sealed class CheckpointRequests(CheckpointServices services, Checkpoint
 }
 
 /// <summary>One checkpoint among all that are usable.</summary>
-internal sealed record ChosenCheckpoint(CheckpointName Name, CheckpointEntry Entry, List<CheckpointName> All)
+internal sealed record ChosenCheckpoint(CheckpointName Name, CheckpointInfo Entry, List<CheckpointName> All)
 {
     public static ChosenCheckpoint Of(RecoveryState state, Func<List<CheckpointName>, CheckpointName> choose, FailureLatch latch)
     {
-        List<CheckpointEntry> entries = state.ListCheckpoints().ConvertAll(hold => hold.Checkpoint!);
+        List<CheckpointInfo> entries = state.ListCheckpoints().ConvertAll(hold => hold.Checkpoint!);
         List<CheckpointName> names = entries.ConvertAll(entry => CheckpointName.TryParse(entry.Name)!);
         CheckpointName chosen = choose(names);
         Invariant.Check(names.Contains(chosen), "Only a usable checkpoint is chosen.", latch);

@@ -2,7 +2,6 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
-using StreamHouse.Contracts.Recovery;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Broker.Recovery.Checkpoints;
@@ -42,7 +41,7 @@ internal sealed class CheckpointWriter(CheckpointServices services, Guid hold)
             incomplete.GroupBy(p => p.Topic.Value, p => p.Partition).ToDictionary(topic => topic.Key, topic => topic.Order().ToArray()));
         Invariant.Check(index.Parts.Count > 0, "An index is stored after its parts.", services.Latch);
         await services.Ports.Objects.EnsureAsync(services.Files.IndexKey(name), index.Encode(), services.Clock, ct);
-        CheckpointEntry entry = new(name, takenAt, snapshot.Contents.Rows, index.Parts.Sum(part => (long)part.Bytes));
+        Client.CheckpointInfo entry = new(name, takenAt, snapshot.Contents.Rows, index.Parts.Sum(part => (long)part.Bytes));
         return await _metadata.CompleteCheckpointAsync(hold, entry, snapshot.Marks, snapshot.Version, ct) ? duration : throw Expired();
     }
 

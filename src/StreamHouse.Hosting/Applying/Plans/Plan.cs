@@ -1,5 +1,5 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Queues;
 using StreamHouse.Hosting.Applying.Reading;
 using StreamHouse.Hosting.Applying.Remembering;
@@ -14,7 +14,7 @@ namespace StreamHouse.Hosting.Applying.Plans;
 internal sealed class Plan(IBroker broker, RegistryParts registry, Caller caller, FileMemory memory, CancellationToken ct)
 {
     private RegistryPreview? _schemas;
-    private IReadOnlyList<MirrorStatus>? _mirrors;
+    private IReadOnlyList<MirrorInfo>? _mirrors;
     private IReadOnlyList<QueueStatus>? _queues;
 
     public IBroker Broker => broker;
@@ -69,7 +69,7 @@ internal sealed class Plan(IBroker broker, RegistryParts registry, Caller caller
     public async Task<RegistryPreview> ReadSchemasAsync() => _schemas ??= new(registry, await registry.Keeper.ReadAsync().WaitAsync(ct), caller, ct);
 
     /// <summary>Returns all mirrors, also those that the caller may not see.</summary>
-    public async Task<IReadOnlyList<MirrorStatus>> ReadMirrorsAsync() =>
+    public async Task<IReadOnlyList<MirrorInfo>> ReadMirrorsAsync() =>
         _mirrors ??= broker.Mirrors is { } mirrors ? (await mirrors.DescribeAsync(topic: null, ct)).Mirrors : [];
 
     /// <summary>Returns the queues that are not planned, also those that the caller may not see.</summary>

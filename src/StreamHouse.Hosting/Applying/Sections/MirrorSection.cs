@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using StreamHouse.ApplyFiles;
 using StreamHouse.Broker.Mirroring.Mirrors;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
@@ -67,10 +68,10 @@ internal sealed class MirrorSection()
                 Pruned = [claim],
             });
         }
-        foreach (MirrorStatus mirror in await ListSingleAsync(plan, wanted, (_, _) => true))
+        foreach (MirrorInfo mirror in await ListSingleAsync(plan, wanted, (_, _) => true))
         {
             string name = mirror.Topic;
-            bool stays = plan.DeclaredTopics.Contains(name) || plan.UsedTopics.Contains(name) || mirror.State == MirrorState.Promoting;
+            bool stays = plan.DeclaredTopics.Contains(name) || plan.UsedTopics.Contains(name) || mirror.State == MirroringState.Promoting;
             if (!stays && plan.Broker.Topics.Find(name) is { } topic && plan.MayPrune(section, Claim.OfMirror(topic), $"mirror '{name}'"))
             {
                 plan.Caller.Demand(RightTo.ChangeMirrors);
@@ -108,7 +109,7 @@ internal sealed class MirrorSection()
         IEnumerable<MirrorRequest> singles = (await ListSingleAsync(plan, patterns, HasSameOptions)).Select(mirror => RequestOf(plan, mirror));
         return new JsonArray([.. patterns.Concat(singles).Select(mirror => Export(plan, mirror))]);
 
-        bool HasSameOptions(MirrorRequest pattern, MirrorStatus mirror) =>
+        bool HasSameOptions(MirrorRequest pattern, MirrorInfo mirror) =>
             Shown.Values(OptionsOf(plan, pattern)) == Shown.Values(OptionsOf(plan, RequestOf(plan, mirror)));
     }
 
@@ -143,18 +144,18 @@ internal sealed class MirrorSection()
     }
 
     // A promoted mirror is a topic now, and a pattern can stand for its mirrors.
-    private static async Task<IEnumerable<MirrorStatus>> ListSingleAsync(
-        Plan plan, List<MirrorRequest> requests, Func<MirrorRequest, MirrorStatus, bool> standsFor)
+    private static async Task<IEnumerable<MirrorInfo>> ListSingleAsync(
+        Plan plan, List<MirrorRequest> requests, Func<MirrorRequest, MirrorInfo, bool> standsFor)
     {
         List<(MirrorRequest Request, Func<string, bool> Matches)> patterns =
             [.. requests.Where(request => request.Pattern is not null).Select(request => (request, NamePattern.Compile(request.Pattern!)))];
         return (await plan.ReadMirrorsAsync())
-            .Where(mirror => mirror.State != MirrorState.Promoted && plan.Caller.May(RightTo.DescribeTopic, mirror.Topic))
+            .Where(mirror => mirror.State != MirroringState.Promoted && plan.Caller.May(RightTo.DescribeTopic, mirror.Topic))
             .Where(mirror => mirror.Source != mirror.Topic
                 || !patterns.Exists(p => IsSame(p.Request.Link, mirror.Link) && p.Matches(mirror.Topic) && standsFor(p.Request, mirror)));
     }
 
-    private static MirrorRequest RequestOf(Plan plan, MirrorStatus mirror) => new(mirror.Link)
+    private static MirrorRequest RequestOf(Plan plan, MirrorInfo mirror) => new(mirror.Link)
     {
         Topic = mirror.Topic,
         Source = mirror.Source,
@@ -209,8 +210,8 @@ internal sealed class MirrorSection()
         if (wanted.Topic is { } topic)
         {
             plan.Caller.Demand(RightTo.FilterByTopic, topic);
-            MirrorStatus? mirror = (await plan.ReadMirrorsAsync()).FirstOrDefault(found => found.Topic == topic);
-            if (mirror?.State is MirrorState.Promoting or MirrorState.Promoted)
+            MirrorInfo? mirror = (await plan.ReadMirrorsAsync()).FirstOrDefault(found => found.Topic == topic);
+            if (mirror?.State is MirroringState.Promoting or MirroringState.Promoted)
             {
                 plan.Warn(Place.Of(entry), $"Mirror '{topic}' was promoted, and stays so. Move it to 'topics'.");
                 return;

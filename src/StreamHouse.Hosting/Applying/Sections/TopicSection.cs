@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
 using StreamHouse.ApplyFiles;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Groups;
-using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Queues;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Hosting.Applying.Plans;
@@ -111,7 +111,7 @@ internal sealed class TopicSection() : ListSection<WantedTopic>("topics", "name"
 
     public override async Task<JsonNode?> ExportAsync(Plan plan)
     {
-        IEnumerable<MirrorStatus> mirrors = (await plan.ReadMirrorsAsync()).Where(mirror => mirror.State != MirrorState.Promoted);
+        IEnumerable<MirrorInfo> mirrors = (await plan.ReadMirrorsAsync()).Where(mirror => mirror.State != MirroringState.Promoted);
         return new JsonArray([.. List(plan, except: [.. mirrors.Select(mirror => mirror.Topic)]).Select(topic => Export(plan, topic))]);
     }
 
@@ -262,7 +262,7 @@ internal sealed class TopicSection() : ListSection<WantedTopic>("topics", "name"
     }
 
     private static async Task<bool> IsMirrorAsync(Plan plan, TopicDescription topic) =>
-        (await plan.ReadMirrorsAsync()).Any(mirror => mirror.Topic == topic.Name && mirror.State != MirrorState.Promoted);
+        (await plan.ReadMirrorsAsync()).Any(mirror => mirror.Topic == topic.Name && mirror.State != MirroringState.Promoted);
 
     private static async Task PlanSettingsAsync(Plan plan, Place place, TopicDescription topic, TopicConfig wanted)
     {

@@ -83,9 +83,9 @@ internal readonly record struct CallFrame(CallKind Kind, int Number, string Name
     }
 
     /// <summary>Reads the content of a received frame. Null if the link has ended.</summary>
-    public async ValueTask<PooledBytes?> ReadContentAsync(Link link)
+    public async ValueTask<RentedBytes?> ReadContentAsync(Link link)
     {
-        PooledBytes content = new(Length);
+        RentedBytes content = new(Length);
         if (await link.TryFillAsync(content.Memory))
         {
             return content;
@@ -100,7 +100,7 @@ internal readonly record struct CallFrame(CallKind Kind, int Number, string Name
         int length = LengthOf(content);
         bool joins = length <= JoinedBytesMax;
         int end = Link.LengthBytes + FixedBytes + Name.Length;
-        using PooledBytes start = new(end + (joins ? length : 0));
+        using RentedBytes start = new(end + (joins ? length : 0));
         WriteHeader(start.Memory.Span, length);
         for (int i = 0; joins && i < content.Count; end += content[i++].Length)
         {

@@ -1,13 +1,13 @@
 using System.Collections.Concurrent;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Replication.Calls;
 using StreamHouse.Replication.Ports;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Hosting.Peers.Calling;
 
 /// <summary>Answers a call. Null if nobody serves it now. The request is valid until the task has ended.</summary>
-internal delegate Task<PooledBytes>? CallHandler(string call, ReadOnlyMemory<byte> request, CancellationToken ct);
+internal delegate Task<RentedBytes>? CallHandler(string call, ReadOnlyMemory<byte> request, CancellationToken ct);
 
 /// <summary>Serves the links for calls at a peer port. Thread-safe.</summary>
 /// <param name="answer">Must not block for a call of <see cref="CallLane.Quick"/>.</param>
@@ -90,7 +90,7 @@ internal sealed class IncomingCalls(CallHandler answer)
 
         private async ValueTask BeginAsync(CallFrame frame)
         {
-            PooledBytes? request = null;
+            RentedBytes? request = null;
             try
             {
                 request = await frame.ReadContentAsync(link);
@@ -106,7 +106,7 @@ internal sealed class IncomingCalls(CallHandler answer)
             CancellationToken ct = (_running[frame.Number] = new()).Token;
             if (link.Blocks)
             {
-                Relay.Run(state => _ = AnswerAsync(frame, request, ct), null);
+                SharedThread.RunChain(state => _ = AnswerAsync(frame, request, ct), null);
             }
             else
             {
@@ -116,7 +116,7 @@ internal sealed class IncomingCalls(CallHandler answer)
 
         private async ValueTask SkipAsync(CallFrame frame)
         {
-            using PooledBytes part = new(SmallRequestBytes);
+            using RentedBytes part = new(SmallRequestBytes);
             for (int left = frame.Length; left > 0 && await link.TryFillAsync(part.Memory[..Math.Min(left, part.Length)]);)
             {
                 left -= part.Length;
@@ -124,9 +124,9 @@ internal sealed class IncomingCalls(CallHandler answer)
             _ = ReplyAsync(frame.Number, null);
         }
 
-        private async Task AnswerAsync(CallFrame frame, PooledBytes request, CancellationToken ct)
+        private async Task AnswerAsync(CallFrame frame, RentedBytes request, CancellationToken ct)
         {
-            PooledBytes? reply;
+            RentedBytes? reply;
             try
             {
                 reply = answer(frame.Name, request.Memory, ct) is { } answering ? await answering : null;
@@ -141,7 +141,7 @@ internal sealed class IncomingCalls(CallHandler answer)
             await ReplyAsync(frame.Number, reply);
         }
 
-        private async Task ReplyAsync(int number, PooledBytes? reply)
+        private async Task ReplyAsync(int number, RentedBytes? reply)
         {
             using (reply)
             {

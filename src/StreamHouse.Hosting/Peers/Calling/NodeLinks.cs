@@ -41,9 +41,9 @@ internal sealed class NodeLinks(LinkTrust trust) : INodeLinks, IDisposable
         _ => CallLane.Control,
     };
 
-    public Task<PooledBytes> CallAsync(string address, string call, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct) =>
+    public Task<RentedBytes> CallAsync(string address, string call, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct) =>
         _disposed.IsCancellationRequested
-            ? Task.FromException<PooledBytes>(new NodeUnavailableException("This server is stopping.") { HadNoEffect = true })
+            ? Task.FromException<RentedBytes>(new NodeUnavailableException("This server is stopping.") { HadNoEffect = true })
             : FindOrOpen(address, LaneOf(call, request)).CallAsync(call, request, ct);
 
     public async Task<IReadOnlyList<string>> ResolveAsync(string address, CancellationToken ct)

@@ -1,8 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
-using StreamHouse.Contracts.Threading;
 using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Replication;
 using StreamHouse.Replication.Ports;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Hosting.Peers.Calling;
 
@@ -20,7 +20,7 @@ internal sealed class OutgoingCalls(string address, TimeSpan idleMax)
 
     private readonly Lock _lock = new();
     private readonly TaskCompletionSource<(Link? Link, LinkFailure? Failure)> _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Dictionary<int, TaskCompletionSource<PooledBytes>> _open = [];
+    private readonly Dictionary<int, TaskCompletionSource<RentedBytes>> _open = [];
     private readonly SemaphoreSlim _places = new(OpenMax);
     private long _usedAt = Environment.TickCount64;
     private int _lastNumber;
@@ -65,7 +65,7 @@ internal sealed class OutgoingCalls(string address, TimeSpan idleMax)
     }
 
     /// <inheritdoc cref="INodeLinks.CallAsync"/>
-    public async Task<PooledBytes> CallAsync(string call, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct)
+    public async Task<RentedBytes> CallAsync(string call, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct)
     {
         (Link? link, LinkFailure? failure) = await _opened.Task.WaitAsync(ct);
         if (link is null)
@@ -74,7 +74,7 @@ internal sealed class OutgoingCalls(string address, TimeSpan idleMax)
             throw new NodeUnavailableException(cause.Message, cause) { HadNoEffect = true, IsSecretWrong = failure!.Fault == LinkFault.OtherSecret };
         }
         await _places.WaitAsync(ct);
-        TaskCompletionSource<PooledBytes> reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource<RentedBytes> reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
         int number = Add(reply);
         try
         {
@@ -101,7 +101,7 @@ internal sealed class OutgoingCalls(string address, TimeSpan idleMax)
         await sending.ConfigureAwait(false);
     }
 
-    private static void GiveUp(Link link, int number, TaskCompletionSource<PooledBytes> reply, CancellationToken ct)
+    private static void GiveUp(Link link, int number, TaskCompletionSource<RentedBytes> reply, CancellationToken ct)
     {
         if (reply.TrySetCanceled(ct))
         {
@@ -109,7 +109,7 @@ internal sealed class OutgoingCalls(string address, TimeSpan idleMax)
         }
     }
 
-    private int Add(TaskCompletionSource<PooledBytes> reply)
+    private int Add(TaskCompletionSource<RentedBytes> reply)
     {
         lock (_lock)
         {
@@ -126,11 +126,11 @@ internal sealed class OutgoingCalls(string address, TimeSpan idleMax)
         }
     }
 
-    private TaskCompletionSource<PooledBytes>? Remove(int number)
+    private TaskCompletionSource<RentedBytes>? Remove(int number)
     {
         lock (_lock)
         {
-            if (_open.Remove(number, out TaskCompletionSource<PooledBytes>? call))
+            if (_open.Remove(number, out TaskCompletionSource<RentedBytes>? call))
             {
                 _places.Release();
             }
@@ -145,7 +145,7 @@ internal sealed class OutgoingCalls(string address, TimeSpan idleMax)
         {
             if (link.Blocks)
             {
-                Relay.Run(_ => Complete(frame, content), null);
+                SharedThread.RunChain(_ => Complete(frame, content), null);
             }
             else
             {
@@ -154,9 +154,9 @@ internal sealed class OutgoingCalls(string address, TimeSpan idleMax)
         }
     }
 
-    private void Complete(CallFrame frame, PooledBytes content)
+    private void Complete(CallFrame frame, RentedBytes content)
     {
-        TaskCompletionSource<PooledBytes>? call = Remove(frame.Number);
+        TaskCompletionSource<RentedBytes>? call = Remove(frame.Number);
         if (frame.Kind == CallKind.Reply && call?.TrySetResult(content) == true)
         {
             return;

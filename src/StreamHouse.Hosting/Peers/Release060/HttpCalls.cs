@@ -17,7 +17,7 @@ internal sealed class HttpCalls(INodeLinks links, OlderServers older) : INodeLin
     private readonly HttpMessageInvoker _control = new(older.CreateHandler());
     private readonly HttpMessageInvoker _bulk = new(older.CreateHandler());
 
-    public async Task<PooledBytes> CallAsync(string address, string call, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct)
+    public async Task<RentedBytes> CallAsync(string address, string call, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct)
     {
         if (!(_withoutLinks.TryGetValue(address, out long until) && Environment.TickCount64 < until && older.Exist))
         {
@@ -35,7 +35,7 @@ internal sealed class HttpCalls(INodeLinks links, OlderServers older) : INodeLin
 
     public Task<IReadOnlyList<string>> ResolveAsync(string address, CancellationToken ct) => links.ResolveAsync(address, ct);
 
-    private async Task<PooledBytes> PostAsync(string address, string call, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct)
+    private async Task<RentedBytes> PostAsync(string address, string call, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct)
     {
         Pieces content = new(request);
         using HttpRequestMessage message = new(HttpMethod.Post, $"http://{address}{NodePort.CallsPath}/{call}")
@@ -69,7 +69,7 @@ internal sealed class HttpCalls(INodeLinks links, OlderServers older) : INodeLin
         _bulk.Dispose();
     }
 
-    private static async Task<PooledBytes> ReadAsync(string address, HttpResponseMessage response, CancellationToken ct)
+    private static async Task<RentedBytes> ReadAsync(string address, HttpResponseMessage response, CancellationToken ct)
     {
         if (response is not { StatusCode: HttpStatusCode.OK, Content.Headers.ContentLength: > 0 and <= CallFrame.ContentBytesMax and long length })
         {
@@ -83,7 +83,7 @@ internal sealed class HttpCalls(INodeLinks links, OlderServers older) : INodeLin
                 HadNoEffect = isSecretWrong || response.StatusCode == HttpStatusCode.ServiceUnavailable,
             };
         }
-        PooledBytes reply = new((int)length);
+        RentedBytes reply = new((int)length);
         try
         {
             await (await response.Content.ReadAsStreamAsync(ct)).ReadExactlyAsync(reply.Memory, ct);

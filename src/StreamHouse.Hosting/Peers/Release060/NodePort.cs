@@ -151,11 +151,11 @@ internal sealed class NodePort(OlderServers older, PortSplitter port, ILoggerFac
         }
         try
         {
-            using PooledBytes request = new((int)length);
+            using RentedBytes request = new((int)length);
             await context.Request.Body.ReadExactlyAsync(request.Memory, context.RequestAborted);
             if (port.Answer(call, request.Memory, context.RequestAborted) is { } answering)
             {
-                using PooledBytes reply = await answering;
+                using RentedBytes reply = await answering;
                 (context.Response.StatusCode, context.Response.ContentLength) = (StatusCodes.Status200OK, reply.Length);
                 await context.Response.Body.WriteAsync(reply.Memory, context.RequestAborted);
             }

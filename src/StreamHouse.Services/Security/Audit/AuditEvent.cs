@@ -4,71 +4,6 @@ using System.Text.Json;
 
 namespace StreamHouse.Services.Security.Audit;
 
-/// <summary>What a user did.</summary>
-internal enum AuditAction
-{
-    Login,
-
-    /// <summary>A request that lacked a right.</summary>
-    Access,
-    CreateTopic,
-    DeleteTopic,
-    ChangeTopicSettings,
-    AddPartitions,
-    DeleteRecords,
-    MovePartition,
-    DrainAgent,
-    Rebalance,
-    ChangeClusterSettings,
-    ChangeGroupSettings,
-    SetOffsets,
-    DeleteOffsets,
-    DeleteGroup,
-    AddUser,
-    ChangePassword,
-    RemoveUser,
-    AddAcl,
-    RemoveAcl,
-    ChangeQuotas,
-    ChangeSchema,
-    ChangeMasks,
-    ReplayRecords,
-    AbortTransaction,
-    JoinNode,
-    LeaveNode,
-    MoveReplicas,
-    ChangeReplicationFactor,
-    ElectLeaders,
-    RecoverPartition,
-    CreateCheckpoint,
-    BeginBackup,
-    EndBackup,
-    BranchTopic,
-    RestoreTopic,
-    UndeleteTopic,
-    RestoreCluster,
-    RebuildCluster,
-    CreateMirror,
-    PauseMirror,
-    ResumeMirror,
-    LimitMirror,
-    PromoteMirror,
-    ResetMirror,
-    FailBackMirror,
-    DeleteMirror,
-    DeleteMirrorPattern,
-    SplitTopic,
-    RegisterSchema,
-    ImportSchema,
-    DeleteSchema,
-    ChangeSchemaSettings,
-    CreateQueue,
-    ResetQueue,
-    RedriveQueue,
-    DeleteQueue,
-    DiscardDeadRecords,
-}
-
 /// <summary>How an action ended.</summary>
 internal enum AuditOutcome
 {
@@ -111,7 +46,7 @@ internal sealed record AuditEvent(AuditAction Action, string User, Origin? Origi
         {
             json.WriteStartObject();
             json.WriteString("time", time.UtcDateTime);
-            json.WriteString("action", JsonNamingPolicy.SnakeCaseLower.ConvertName(Action.ToString()));
+            json.WriteString("action", Action.Name);
             json.WriteString("outcome", Outcome.ToString().ToLowerInvariant());
             json.WriteString("user", User);
             json.WriteString("resource", Shorten(Resource));

@@ -1,3 +1,4 @@
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Mirrors;
@@ -39,7 +40,7 @@ internal sealed class AclFollower(IMirrors mirrors, AccessControl access, ILogge
     {
         try
         {
-            MirrorStatus[] following = await ListAsync(link, ct);
+            MirrorInfo[] following = await ListAsync(link, ct);
             if (following.Length == 0 || !access.HasLogins)
             {
                 return following.Length == 0 ? null : "This server has no logins.";
@@ -70,7 +71,7 @@ internal sealed class AclFollower(IMirrors mirrors, AccessControl access, ILogge
     }
 
     /// <returns>The mirrors that need each ACL. Null if those are too many.</returns>
-    private static Dictionary<Acl, HashSet<string>>? ListClaims(MirrorStatus[] following, AclTranslation source)
+    private static Dictionary<Acl, HashSet<string>>? ListClaims(MirrorInfo[] following, AclTranslation source)
     {
         Dictionary<Acl, HashSet<string>> claims = [];
         long count = 0, chars = 0;
@@ -102,11 +103,11 @@ internal sealed class AclFollower(IMirrors mirrors, AccessControl access, ILogge
         return changes;
     }
 
-    private async Task<MirrorStatus[]> ListAsync(string link, CancellationToken ct) =>
+    private async Task<MirrorInfo[]> ListAsync(string link, CancellationToken ct) =>
     [
         .. (await mirrors.DescribeAsync(null, ct)).Mirrors.Where(m => m.Link.Equals(link, StringComparison.OrdinalIgnoreCase)
-            && m is { CopiesAcls: true, State: not (MirrorState.Paused or MirrorState.Promoting or MirrorState.Promoted) }
-            && !m.Partitions.Any(static p => p.State is MirrorState.Paused or MirrorState.Promoting or MirrorState.Promoted)),
+            && m is { CopiesAcls: true, State: not (MirroringState.Paused or MirroringState.Promoting or MirroringState.Promoted) }
+            && !m.Partitions.Any(static p => p.State is MirroringState.Paused or MirroringState.Promoting or MirroringState.Promoted)),
     ];
 
     // If the plan has changed meanwhile, another server may have read the source later. An older answer must not bring a removed ACL back.

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Services.Security.Rights;
@@ -14,7 +15,7 @@ internal sealed class AclTranslation(IReadOnlyList<SourceAcl> source)
     /// <summary>The most ACLs that one link copies. One that several mirrors need counts for each.</summary>
     public static int AclsMax => 100_000;
 
-    public IEnumerable<Acl> Of(MirrorStatus mirror)
+    public IEnumerable<Acl> Of(MirrorInfo mirror)
     {
         if (!_byGroups.TryGetValue(mirror.Groups, out Acl[]? groups))
         {

@@ -1,5 +1,5 @@
 using System.Threading.Channels;
-using StreamHouse.Storage.Files.Systems;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Storage.Metadata.Sqlite;
 

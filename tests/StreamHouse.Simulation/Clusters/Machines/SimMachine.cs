@@ -160,7 +160,7 @@ internal sealed class SimMachine : IDisposable
         return done.Task;
     }
 
-    public Task<PooledBytes> AnswerAsync(string call, byte[] request) =>
+    public Task<RentedBytes> AnswerAsync(string call, byte[] request) =>
         Node?.AnswerAsync(call, request, CancellationToken.None)
         ?? Task.FromResult(Replication.Calls.Replies.OfFailure(new(Replication.Calls.FailureKind.NotTaken, "It starts.")));
 

@@ -93,16 +93,16 @@ internal sealed class SimWires(SimKernel kernel, SimRandom random, IReadOnlyList
 /// <summary>One machine's calls.</summary>
 internal sealed class SimNodeLinks(SimWires wires, SimMachine machine) : INodeLinks
 {
-    public async Task<PooledBytes> CallAsync(string address, string call, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct)
+    public async Task<RentedBytes> CallAsync(string address, string call, IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct)
     {
-        byte[] sent = ToArray(PooledBytes.Join(request));
+        byte[] sent = ToArray(RentedBytes.Join(request));
         wires.Calling?.Invoke(call, sent.Length);
-        return PooledBytes.Join([await wires.CallAsync(machine, address, call, async to => ToArray(await to.AnswerAsync(call, sent)), ct)]);
+        return RentedBytes.Join([await wires.CallAsync(machine, address, call, async to => ToArray(await to.AnswerAsync(call, sent)), ct)]);
     }
 
     public Task<IReadOnlyList<string>> ResolveAsync(string address, CancellationToken ct) => Task.FromResult<IReadOnlyList<string>>([]);
 
-    private static byte[] ToArray(PooledBytes bytes)
+    private static byte[] ToArray(RentedBytes bytes)
     {
         using (bytes)
         {

@@ -1,11 +1,12 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using StreamHouse.Broker.Metadata;
+using StreamHouse.Client;
 using StreamHouse.Contracts.Cluster;
-using StreamHouse.Contracts.Recovery;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Simulation.Kernel;
 using StreamHouse.Simulation.Mutations;
+using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Simulation.World.Metadata;
 
@@ -51,7 +52,7 @@ internal class SimMetadataStore : DispatchProxy
             case (nameof(IMetadataStore.BeginCheckpointAsync), [Guid hold, _]):
                 _checkpointStarts[hold] = _process.Kernel.Now;
                 break;
-            case (nameof(IMetadataStore.CompleteCheckpointAsync), [Guid hold, CheckpointEntry checkpoint, ..]):
+            case (nameof(IMetadataStore.CompleteCheckpointAsync), [Guid hold, CheckpointInfo checkpoint, ..]):
                 _database.CheckpointStarts[checkpoint.Name] = _checkpointStarts[hold];
                 break;
         }

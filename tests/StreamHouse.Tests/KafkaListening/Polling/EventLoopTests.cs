@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using StreamHouse.FrontEnds.Kafka.Polling;
 using StreamHouse.Tests.Support;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Tests.KafkaListening.Polling;
 
@@ -12,7 +13,7 @@ public sealed class EventLoopTests : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await EventLoop.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         if (!_ended)
         {
             _loop.Dispose();
@@ -28,7 +29,7 @@ public sealed class EventLoopTests : IAsyncDisposable
         {
             bool isCurrent = EventLoop.IsCurrent;
             bool context = SynchronizationContext.Current is not null;
-            await EventLoop.LeaveAsync();
+            await CurrentWork.MayBeLongAsync();
             return (isCurrent, context, Thread.CurrentThread.IsThreadPoolThread);
         });
 
@@ -227,7 +228,7 @@ public sealed class EventLoopTests : IAsyncDisposable
     {
         T result = await (await BeginOnLoopAsync(act)).WaitAsync(Eventually.Limit, Ct);
         // The rest of the test must not block the loop.
-        await EventLoop.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         return result;
     }
 
@@ -235,7 +236,7 @@ public sealed class EventLoopTests : IAsyncDisposable
     {
         await _loop.EnterAsync();
         Task<T> begun = act();
-        await EventLoop.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         return begun;
     }
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using StreamHouse.FrontEnds.Kafka.Polling;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Tests.KafkaListening.Polling;
 
@@ -18,7 +19,7 @@ public sealed class PolledSocketTests : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await EventLoop.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         _listening.Dispose();
         _loop.Dispose();
     }
@@ -47,7 +48,7 @@ public sealed class PolledSocketTests : IAsyncDisposable
 
         await _loop.EnterAsync();
         Task<(string, bool)> received = ReceiveOnceAsync(server);
-        await EventLoop.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
 
         (await Soon(received)).ShouldBe(("early", true));
     }
@@ -331,13 +332,13 @@ public sealed class PolledSocketTests : IAsyncDisposable
     {
         await task.WaitAsync(Eventually.Limit, Ct);
         // The rest of the test must not block the loop.
-        await EventLoop.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
     }
 
     private static async Task<T> Soon<T>(Task<T> task)
     {
         T result = await task.WaitAsync(Eventually.Limit, Ct);
-        await EventLoop.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         return result;
     }
 
@@ -359,7 +360,7 @@ public sealed class PolledSocketTests : IAsyncDisposable
         accepted.SendBufferSize = 200 << 10;
         await _loop.EnterAsync();
         PolledSocket server = new(accepted, _loop);
-        await EventLoop.LeaveAsync();
+        await CurrentWork.MayBeLongAsync();
         return (client, server);
     }
 }

@@ -3,7 +3,7 @@ using StreamHouse.PlainText;
 using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Services.Starting;
 
-namespace StreamHouse.Hosting.Clusters;
+namespace StreamHouse.Hosting.Peers;
 
 /// <summary>The secret of the servers. A cluster needs this file, because its metadata needs the secret first.</summary>
 /// <param name="Current">The text of the file. Null while a fleet changes from the key in its metadata to its first file.</param>

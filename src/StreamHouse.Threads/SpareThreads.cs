@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
-using StreamHouse.Storage.Files.Systems;
 
-namespace StreamHouse.Storage.Threads;
+namespace StreamHouse.Threads;
 
 /// <summary>
 /// A few threads that take work only while they are idle, so no work waits for them. Waking one costs one context switch. The pool needs about five,
@@ -28,7 +27,7 @@ internal static class SpareThreads
         if (isNew)
         {
             spare = new();
-            new Thread(spare.Serve) { Name = "relay", IsBackground = true }.UnsafeStart();
+            new Thread(spare.Serve) { Name = "chain", IsBackground = true }.UnsafeStart();
         }
         if (spare is null)
         {

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 
-namespace StreamHouse.Client.Groups;
+namespace StreamHouse.Records;
 
 /// <summary>
 /// Reads fields of Kafka's consumer protocol. After a malformed field, all further ones are empty and <see cref="IsBroken"/> is true.
@@ -9,6 +9,8 @@ namespace StreamHouse.Client.Groups;
 internal ref struct ProtocolReader(ReadOnlySpan<byte> bytes)
 {
     private ReadOnlySpan<byte> _left = bytes;
+
+    public readonly ReadOnlySpan<byte> Left => _left;
 
     public bool IsBroken { get; private set; }
 
@@ -33,18 +35,28 @@ internal ref struct ProtocolReader(ReadOnlySpan<byte> bytes)
     /// <summary>Reads bytes. Null reads as empty.</summary>
     public ReadOnlySpan<byte> Bytes() => Int32() is var length && length >= 0 ? Take(length) : [];
 
-    public void Partitions(List<TopicPartition> into)
+    public List<string> Topics()
     {
-        int topics = Count(sizeof(short) + sizeof(int));
-        for (int i = 0; i < topics && !IsBroken; i++)
+        List<string> topics = [];
+        for (int left = Count(sizeof(short)); left > 0 && !IsBroken; left--)
         {
-            string topic = Text();
-            int partitions = Count(sizeof(int));
-            for (int p = 0; p < partitions; p++)
+            topics.Add(Text());
+        }
+        return topics;
+    }
+
+    public List<(string Topic, List<int> Partitions)> Partitions()
+    {
+        List<(string Topic, List<int> Partitions)> topics = [];
+        for (int left = Count(sizeof(short) + sizeof(int)); left > 0 && !IsBroken; left--)
+        {
+            topics.Add((Text(), []));
+            for (int partitions = Count(sizeof(int)); partitions > 0; partitions--)
             {
-                into.Add(new TopicPartition(topic, Int32()));
+                topics[^1].Partitions.Add(Int32());
             }
         }
+        return topics;
     }
 
     private ReadOnlySpan<byte> Take(int length)

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace StreamHouse.Contracts.Threading;
+namespace StreamHouse.Threads;
 
 /// <summary>
 /// Asks Linux for short turns on a core. From 6.12 on, such a thread interrupts others when it wakes, but gets no larger share of the time. That

@@ -1,12 +1,11 @@
 using System.Collections.Concurrent;
-using StreamHouse.Contracts.Threading;
-using StreamHouse.Storage.Threads;
 using StreamHouse.Tests.Support;
+using StreamHouse.Threads;
 
 namespace StreamHouse.Tests.Async;
 
 /// <summary>Chains of continuations, on real threads.</summary>
-public sealed class RelayTests
+public sealed class ChainTests
 {
     private static int Here => Environment.CurrentManagedThreadId;
 
@@ -17,7 +16,7 @@ public sealed class RelayTests
         Task<int> joined = await Task.Run(() => Task.FromResult(JoinAsync(signal.Task)), Ct);
         bool ranInline = true;
 
-        int thread = await OnThreadAsync(() => Relay.Run(
+        int thread = await OnThreadAsync(() => SharedThread.RunChain(
             _ =>
             {
                 signal.SetResult();
@@ -49,10 +48,10 @@ public sealed class RelayTests
         {
             TaskCompletionSource signal = NewSignal();
             Task joined = JoinAsync(signal.Task);
-            bool wasShared = SharedThread.IsCurrent;
+            bool wasShared = CurrentWork.MustBeShort;
             signal.SetResult();
             await joined;
-            return wasShared || SharedThread.IsCurrent;
+            return wasShared || CurrentWork.MustBeShort;
         },
         Ct)).ShouldBeFalse();
 
@@ -60,10 +59,10 @@ public sealed class RelayTests
     public async Task Long_work_leaves_a_chain_for_good() => (await Task.Run(
         async () =>
         {
-            Relay.Join();
-            await SharedThread.LeaveAsync();
+            CurrentWork.JoinChain();
+            await CurrentWork.MayBeLongAsync();
             await Task.Yield();
-            return SharedThread.IsCurrent;
+            return CurrentWork.MustBeShort;
         },
         Ct)).ShouldBeFalse();
 
@@ -71,15 +70,15 @@ public sealed class RelayTests
     public async Task One_run_takes_a_limited_number_of_continuations()
     {
         TaskCompletionSource signal = NewSignal();
-        Task<int>[] joined = await Task.Run(() => Enumerable.Range(0, 3 * Relay.StepsMax).Select(_ => JoinAsync(signal.Task)).ToArray(), Ct);
+        Task<int>[] joined = await Task.Run(() => Enumerable.Range(0, 3 * SharedThread.StepsMax).Select(_ => JoinAsync(signal.Task)).ToArray(), Ct);
 
         int thread = await OnThreadAsync(() =>
         {
-            Relay.Run(_ => signal.SetResult(), null);
+            SharedThread.RunChain(_ => signal.SetResult(), null);
             Task.WaitAll(joined, Eventually.Limit);
         });
 
-        (await Task.WhenAll(joined)).Count(other => other == thread).ShouldBe(Relay.StepsMax - 1);
+        (await Task.WhenAll(joined)).Count(other => other == thread).ShouldBe(SharedThread.StepsMax - 1);
     }
 
     [Fact]
@@ -89,14 +88,14 @@ public sealed class RelayTests
         Task<int> waiting = await Task.Run(() => Task.FromResult(JoinAsync(signal.Task)), Ct);
         Task<bool>? slow = null;
 
-        await OnThreadAsync(() => Relay.Run(_ => slow = WaitAnewAsync(), null));
+        await OnThreadAsync(() => SharedThread.RunChain(_ => slow = WaitAnewAsync(), null));
 
         (await slow!).ShouldBeTrue();
 
         async Task<bool> WaitAnewAsync()
         {
             signal.SetResult();
-            await Relay.BeginAnewAsync();
+            await CurrentWork.BeginChainAsync();
             return ((IAsyncResult)waiting).AsyncWaitHandle.WaitOne(Eventually.Limit);
         }
     }
@@ -106,8 +105,8 @@ public sealed class RelayTests
     {
         (int thread, SynchronizationContext? context) = (Here, SynchronizationContext.Current);
 
-        Relay.Join();
-        await Relay.BeginAnewAsync();
+        CurrentWork.JoinChain();
+        await CurrentWork.BeginChainAsync();
 
         (Here, SynchronizationContext.Current).ShouldBe((thread, context));
     });
@@ -146,7 +145,7 @@ public sealed class RelayTests
 
     private static async Task<int> JoinAsync(Task signal)
     {
-        Relay.Join();
+        CurrentWork.JoinChain();
         await signal;
         return Here;
     }

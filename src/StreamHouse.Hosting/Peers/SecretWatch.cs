@@ -2,7 +2,7 @@ using StreamHouse.Raft.Hosting.Links;
 using StreamHouse.Services.Listening;
 using StreamHouse.Services.Starting;
 
-namespace StreamHouse.Hosting.Clusters;
+namespace StreamHouse.Hosting.Peers;
 
 /// <summary>Reads the secret again every few seconds, so that it can be replaced without a stop.</summary>
 internal sealed partial class SecretWatch : IDisposable

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace StreamHouse.Storage.Files.Systems;
+namespace StreamHouse.Threads;
 
 /// <summary>A semaphore that dedicated threads wait on without spinning. It holds no handle of the system.</summary>
 internal abstract partial class ThreadSemaphore
