@@ -1,8 +1,6 @@
 using System.Collections.Concurrent;
-using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Cli.Groups;
 using StreamHouse.Client;
-using StreamHouse.Client.Transport;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Tests.Cli.Schemas;
 using StreamHouse.Tests.Client;
@@ -21,10 +19,8 @@ public sealed class GroupLagTests : SchemaCommandRig
         await RunAsync("produce orders", "a\nb\nc\nd\n");
         await Client.Admin.CommitGroupOffsetsAsync("g", [new("orders", 0, 1), new("bills", 1, 0)], Ct);
         await Client.Admin.DeleteRecordsAsync("orders", new Dictionary<int, long> { [0] = 2 }, Ct);
-        StreamHouseClientOptions options = PatientClient.Options(Server.GrpcAddress);
-        await using GrpcTransport transport = new(Server.GrpcAddress, options, TimeProvider.System, NullLogger.Instance);
-        InterruptedTransport watched = new(transport) { AfterEachCall = Note };
-        await using StreamHouseClient client = new(options, watched, TimeProvider.System, new Random(1), NullLoggerFactory.Instance);
+        FaultyTransport network = new(Server.GrpcAddress) { AfterCall = (request, _) => Note(request) };
+        await using StreamHouseClient client = network.CreateClient(PatientClient.Options(Server.GrpcAddress), TimeProvider.System);
 
         List<PartitionLag> rows = await PartitionLag.FindAsync(client.Admin, "g", null, Ct);
 

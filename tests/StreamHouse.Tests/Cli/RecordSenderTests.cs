@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Cli.Producing;
 using StreamHouse.Client;
 using StreamHouse.Client.Topics;
@@ -7,31 +6,25 @@ using StreamHouse.Tests.Client;
 
 namespace StreamHouse.Tests.Cli;
 
-public sealed class RecordSenderTests : IAsyncDisposable
+public sealed class RecordSenderTests : ClientRig
 {
-    private readonly VirtualTime _time = new();
-    private readonly FakeCluster _cluster = new();
-
-    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
-
     [Fact]
-    public void Record_read_before_a_signal_is_delivered_after_an_outage() => _time.Run(() =>
+    public void Record_read_before_a_signal_is_delivered_after_an_outage() => Run(() =>
     {
-        _cluster.Topics["orders"] = 1;
-        _cluster.IsDown = true;
-        StreamHouseClient client = new(new StreamHouseClientOptions(), _cluster, _time, new Random(1), NullLoggerFactory.Instance);
+        Network.IsDown = true;
+        StreamHouseClient client = Network.CreateClient(new(), Time);
         RecordImport import = new(client, "orders", TopicLimits.Unknown, new ProducerOptions());
         InputLines lines = new(null, new RecordSplitter(null, null, null), [], partition: null, TextWriter.Null);
         using CancellationTokenSource signal = new();
 
         Task sent = import.RunAsync(new LineReader(new MemoryStream("a\n"u8.ToArray())), lines.ParseLine, signal.Token);
-        _time.Advance(TimeSpan.FromSeconds(1));
+        Time.Advance(TimeSpan.FromSeconds(1));
         signal.Cancel();
-        _time.Advance(TimeSpan.FromSeconds(1));
+        Time.Advance(TimeSpan.FromSeconds(1));
         sent.IsCompleted.ShouldBeFalse("the server is away");
-        _cluster.IsDown = false;
-        Should.Throw<OperationCanceledException>(() => _time.Await(sent));
+        Network.IsDown = false;
+        Should.Throw<OperationCanceledException>(() => Time.Await(sent));
 
-        _cluster.Partition("orders", 0).Values.ShouldBe(["a"]);
+        Stored().ShouldBe(["a"]);
     });
 }

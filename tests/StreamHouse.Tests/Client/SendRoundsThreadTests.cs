@@ -1,10 +1,11 @@
 using System.Text;
-using Google.Protobuf;
-using Grpc.Core;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Client;
 using StreamHouse.Client.Transport;
+using StreamHouse.Contracts.Topics;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Client;
 
@@ -19,8 +20,15 @@ public sealed class SendRoundsThreadTests
     [Fact]
     public async Task Every_record_arrives_in_order_without_a_flush()
     {
-        await using FakeCluster cluster = new() { Topics = { [Topic] = Senders } };
-        await using LockedTransport transport = new(cluster);
+        await using EngineRig engine = await EngineRig.StartAsync();
+        TopicDescription topic = await engine.CreateTopicAsync(Topic, Senders);
+        await using FaultyTransport transport = new(new EngineTransport(engine.Broker, PacedClock.Instance));
+        transport.OnBatch = call =>
+        {
+            // The response comes on another thread. It does not wait for the disk, which would leave time for only a few rounds.
+            Task<ProduceOutcome> answer = transport.Inner.ProduceAsync(call with { Acks = Acks.Leader });
+            return Task.Run(() => answer);
+        };
         ReadingClock clock = new();
         ServerState server = new("cluster", NullLogger.Instance, clock);
         await using Producer producer = new(transport, server, new ProducerOptions(), clock, new Random(1), NullLogger.Instance);
@@ -28,8 +36,11 @@ public sealed class SendRoundsThreadTests
         await Task.WhenAll(Enumerable.Range(0, Senders).Select(partition => Task.Run(() => SendAsync(producer, partition))))
             .WaitAsync(TimeSpan.FromMinutes(2));
 
-        IEnumerable<string> expected = Enumerable.Range(0, Bursts * RecordsPerBurst).Select(i => $"{i}");
-        Enumerable.Range(0, Senders).ShouldAllBe(partition => cluster.Partition(Topic, partition).Values.SequenceEqual(expected));
+        for (int partition = 0; partition < Senders; partition++)
+        {
+            await Eventually.TrueAsync(() => engine.Status(topic, partition).HighWatermark >= Bursts * RecordsPerBurst);
+            (await engine.ReadAllAsync(topic, 0, partition)).ShouldBe(Enumerable.Range(0, Bursts * RecordsPerBurst).Select(i => $"{i}:{i}"));
+        }
     }
 
     private static async Task SendAsync(Producer producer, int partition)
@@ -56,37 +67,5 @@ public sealed class SendRoundsThreadTests
         public override long TimestampFrequency => 1_000_000;
 
         public override long GetTimestamp() => Interlocked.Add(ref _microseconds, 50);
-    }
-
-    /// <summary>Stores each batch at once, and responds on another thread.</summary>
-    private sealed class LockedTransport(FakeCluster cluster) : IClientTransport
-    {
-        private readonly Lock _lock = new();
-
-        public Task<TResponse> CallAsync<TRequest, TResponse>(
-            Method<TRequest, TResponse> method, TRequest request, TimeSpan timeout, CancellationToken ct)
-            where TRequest : class, IMessage<TRequest>, new()
-            where TResponse : class, IMessage<TResponse>, new()
-        {
-            lock (_lock)
-            {
-                return cluster.CallAsync(method, request, timeout, ct);
-            }
-        }
-
-        public Task<ProduceOutcome> ProduceAsync(in ProduceCall call)
-        {
-            lock (_lock)
-            {
-                Task<ProduceOutcome> answer = cluster.ProduceAsync(call);
-                return Task.Run(() => answer);
-            }
-        }
-
-        public IDeliveryStream Subscribe(SubscribeRequest request) => throw new NotSupportedException();
-
-        public IAsyncEnumerable<WatchClusterResponse> WatchClusterAsync(CancellationToken ct) => throw new NotSupportedException();
-
-        public ValueTask DisposeAsync() => default;
     }
 }

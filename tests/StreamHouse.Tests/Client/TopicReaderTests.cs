@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Client;
 using StreamHouse.Client.Consumers;
+using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Client;
@@ -14,16 +15,18 @@ public sealed class TopicReaderTests
     [Fact]
     public async Task Reader_ends_if_what_to_read_changes_while_it_is_disposed_of()
     {
-        await using FakeCluster cluster = new() { IsDown = true, Topics = { [Topic] = 1 } };
-        Admin admin = new(new RetryingCaller(cluster, new RetryOptions(), TimeSpan.FromSeconds(15), _time, new Random(1)));
-        TopicReader reader = new(Topic, cluster, admin, new ConsumerOptions(), new PrefetchQueue(1000), _time, new Random(1), NullLogger.Instance);
+        await using EngineRig engine = await EngineRig.StartAsync();
+        await engine.CreateTopicAsync(Topic);
+        await using FaultyTransport network = new(new EngineTransport(engine.Broker, _time)) { IsDown = true };
+        Admin admin = new(new RetryingCaller(network, new RetryOptions(), TimeSpan.FromSeconds(15), _time, new Random(1)));
+        TopicReader reader = new(Topic, network, admin, new ConsumerOptions(), new PrefetchQueue(1000), _time, new Random(1), NullLogger.Instance);
         reader.Cursors.TrySeek(0, ConsumerStart.At(0), mayAdd: true);
 
         // The reader gets no response, and waits before it retries. It has a thread of its own, without the context of the test.
         Thread start = new(reader.Start);
         start.Start();
         start.Join();
-        cluster.IsDown = false;
+        network.IsDown = false;
         Thread retry = new(() => _time.Advance(TimeSpan.FromSeconds(1)));
         Task disposed = Task.CompletedTask;
 

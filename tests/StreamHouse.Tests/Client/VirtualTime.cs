@@ -18,6 +18,7 @@ internal sealed class VirtualTime : ManualTimeProvider
     {
         SynchronizationContext? before = SynchronizationContext.Current;
         SynchronizationContext.SetSynchronizationContext(_loop);
+        _loop.Thread = Environment.CurrentManagedThreadId;
         try
         {
             test();
@@ -54,11 +55,12 @@ internal sealed class VirtualTime : ManualTimeProvider
     private sealed class Loop : SynchronizationContext, ISimulatedContext
     {
         private readonly Queue<(SendOrPostCallback Callback, object? State)> _queue = new();
-        private readonly int _thread = Environment.CurrentManagedThreadId;
+
+        public int Thread { get; set; }
 
         public override void Post(SendOrPostCallback d, object? state)
         {
-            Environment.CurrentManagedThreadId.ShouldBe(_thread);
+            Environment.CurrentManagedThreadId.ShouldBe(Thread);
             _queue.Enqueue((d, state));
         }
 

@@ -80,6 +80,11 @@ public abstract class HandlerRig : IAsyncLifetime
         return RunAsync(builder);
     }
 
+    /// <summary>Returns a client with its own clock. The test sees each request after its response, and can lose that response by throwing.</summary>
+    protected StreamHouseClient Watch(TimeProvider clock, Action<object> afterCall, IRecordSerializer? serializer = null) =>
+        new FaultyTransport(Server.GrpcAddress) { AfterCall = (request, _) => afterCall(request) }
+            .CreateClient(PatientClient.Options(Server.GrpcAddress) with { Serializer = serializer }, clock);
+
     protected async Task<IHost> RunAsync(HostApplicationBuilder builder)
     {
         IHost host = builder.Build();

@@ -3,16 +3,13 @@ using System.Diagnostics;
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Cli;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 using StreamHouse.Client.Diagnostics;
 using StreamHouse.Client.Handlers;
-using StreamHouse.Client.Transport;
 using StreamHouse.Records;
 using StreamHouse.Testing;
-using StreamHouse.Tests.Client;
 using Messages = StreamHouse.Rpc.V1;
 
 namespace StreamHouse.Tests.Handlers;
@@ -262,17 +259,11 @@ public sealed class PipelineTests : PipelineRig
         TaskCompletionSource renewed = new(TaskCreationOptions.RunContinuationsAsynchronously);
         (TestClock clock, int takes) = (new(), 0);
         await SendAsync(3, keys: 1);
-        StreamHouseClientOptions options = PatientClient.Options(Server.GrpcAddress);
-        await using GrpcTransport transport = new(Server.GrpcAddress, options, TimeProvider.System, NullLogger.Instance);
-        InterruptedTransport watched = new(transport)
+        await using StreamHouseClient client = Watch(clock, request =>
         {
-            AfterEachCall = request =>
-            {
-                clock.Advance(TimeSpan.FromMinutes(request is Messages.ReceiveRequest && Interlocked.Increment(ref takes) == 1 ? 25 : 0));
-                _ = request is Messages.SettleRequest { Settlements: [{ Action: Messages.ReceiptAction.Renew }, _, _] } && renewed.TrySetResult();
-            },
-        };
-        await using StreamHouseClient client = new(options, watched, clock, new Random(1), NullLoggerFactory.Instance);
+            clock.Advance(TimeSpan.FromMinutes(request is Messages.ReceiveRequest && Interlocked.Increment(ref takes) == 1 ? 25 : 0));
+            _ = request is Messages.SettleRequest { Settlements: [{ Action: Messages.ReceiptAction.Renew }, _, _] } && renewed.TrySetResult();
+        });
 
         IHost host = await StartAsync<Slow>(isQueue: true, services => services.AddSingleton(client).AddSingleton(new Slow(renewed.Task)));
 

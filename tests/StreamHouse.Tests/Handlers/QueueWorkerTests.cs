@@ -4,7 +4,6 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Client;
 using StreamHouse.Client.Handlers;
-using StreamHouse.Client.Transport;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Testing;
 using StreamHouse.Tests.Client;
@@ -83,8 +82,7 @@ public sealed class QueueWorkerTests : HandlerRig
         int offers = 0;
         await Producer.SendAsync("orders", "k", new Refund(1));
         await Producer.SendAsync("orders", "k", new Order(2));
-        await using GrpcTransport transport = Connect();
-        await using StreamHouseClient client = Watched(transport, null, request => Interlocked.Add(ref offers, UncountedIn(request)));
+        await using StreamHouseClient client = Watch(_clock, request => Interlocked.Add(ref offers, UncountedIn(request)));
         await StartQueueAsync(configure: o => (o.SkipOtherTypes, o.DeliveriesMax, o.OrderByKey) = (skips, 2, true), client: client);
         await AdvanceUntilAsync(() => Volatile.Read(ref offers) > 3);
         Done.ShouldBeEmpty();
@@ -248,8 +246,7 @@ public sealed class QueueWorkerTests : HandlerRig
     {
         int renewals = 0;
         await SendAsync(1, keys: 1);
-        await using GrpcTransport transport = Connect();
-        await using StreamHouseClient client = Watched(transport, new AwaySerializer(_gate.Task), request =>
+        await using StreamHouseClient client = Watch(_clock, serializer: new AwaySerializer(_gate.Task), afterCall: request =>
         {
             // Three steps pass the end of the first lock.
             if (IsFirstTake(request) || (request is SettleRequest && Interlocked.Increment(ref renewals) < 3))
@@ -273,8 +270,7 @@ public sealed class QueueWorkerTests : HandlerRig
     public async Task Token_ends_before_a_lock_whose_renewal_is_unconfirmed()
     {
         await SendAsync(1, keys: 1);
-        await using GrpcTransport transport = Connect();
-        await using StreamHouseClient client = Watched(transport, null, request =>
+        await using StreamHouseClient client = Watch(_clock, request =>
         {
             _clock.Advance(TimeSpan.FromMinutes(IsFirstTake(request) ? 25 : 0));
             if (request is SettleRequest { Settlements: [{ Action: ReceiptAction.Renew }] })
@@ -295,8 +291,7 @@ public sealed class QueueWorkerTests : HandlerRig
     {
         ConcurrentQueue<object> calls = new();
         await SendAsync(20, keys: 1);
-        await using GrpcTransport transport = Connect();
-        await using StreamHouseClient client = Watched(transport, null, calls.Enqueue);
+        await using StreamHouseClient client = Watch(_clock, calls.Enqueue);
 
         await StartQueueAsync(configure: o => o.Parallelism = 1, client: client);
 
@@ -309,13 +304,11 @@ public sealed class QueueWorkerTests : HandlerRig
     {
         TaskCompletionSource answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
         await SendAsync(2, keys: 1);
-        await using GrpcTransport transport = Connect();
-        InterruptedTransport slow = new(transport)
+        FaultyTransport slow = new(Server.GrpcAddress)
         {
             DelayOf = request => request is ReceiveRequest { Settlements.Count: > 0 } ? answered.Task : Task.CompletedTask,
         };
-        await using StreamHouseClient client =
-            new(PatientClient.Options(Server.GrpcAddress), slow, _clock, new Random(1), NullLoggerFactory.Instance);
+        await using StreamHouseClient client = slow.CreateClient(PatientClient.Options(Server.GrpcAddress), _clock);
         await StartQueueAsync(
             (record, ct) => record.Value.Id == 0 ? CountsAsync(c => c.Held == 2) : BlockAsync(record, ct), o => o.Parallelism = 2, client);
 
@@ -336,12 +329,6 @@ public sealed class QueueWorkerTests : HandlerRig
     });
 
     private bool IsFirstTake(object request) => request is ReceiveRequest && Interlocked.Increment(ref _takes) == 1;
-
-    private GrpcTransport Connect() => new(Server.GrpcAddress, PatientClient.Options(Server.GrpcAddress), TimeProvider.System, NullLogger.Instance);
-
-    private StreamHouseClient Watched(GrpcTransport transport, IRecordSerializer? serializer, Action<object> afterCall) => new(
-        PatientClient.Options(Server.GrpcAddress) with { Serializer = serializer }, new InterruptedTransport(transport) { AfterEachCall = afterCall },
-        _clock, new Random(1), NullLoggerFactory.Instance);
 
     private Task BlockAsync(ConsumedRecord<Order> record, CancellationToken ct)
     {

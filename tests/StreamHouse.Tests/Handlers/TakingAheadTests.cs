@@ -1,11 +1,8 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Client;
 using StreamHouse.Client.Handlers;
-using StreamHouse.Client.Transport;
 using StreamHouse.Rpc.V1;
-using StreamHouse.Tests.Client;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Handlers;
@@ -26,8 +23,7 @@ public sealed class TakingAheadTests : HandlerRig
     public async Task Records_that_wait_behind_a_slow_handler_or_at_a_stop_return_and_lose_no_delivery(bool stops)
     {
         await SendAsync(Records, keys: Records, partition: 0);
-        await using GrpcTransport transport = Connect();
-        await using StreamHouseClient client = Watched(transport);
+        await using StreamHouseClient client = Watch(_clock, Note);
         IHost host = await StartQueueAsync((record, _) => BlockAsync(record), o => o.Parallelism = 1, client);
         await _blocked.Task.WaitAsync(Ct);
         _asked.Count.ShouldBeLessThan(10);
@@ -52,8 +48,7 @@ public sealed class TakingAheadTests : HandlerRig
         await SendAsync(Records, keys: Records, partition: 0);
         await Client.Queues.CreateAsync("orders", "billing", ct: Ct);
         IReadOnlyList<ReceivedRecord> failing = await Client.Queues.ReceiveAsync("orders", "billing", 5, lockDuration: TimeSpan.FromHours(1), ct: Ct);
-        await using GrpcTransport transport = Connect();
-        await using StreamHouseClient client = Watched(transport);
+        await using StreamHouseClient client = Watch(_clock, Note);
         await StartQueueAsync(HandleAsync, o => o.Parallelism = 1, client);
         await _blocked.Task.WaitAsync(Ct);
 
@@ -72,12 +67,6 @@ public sealed class TakingAheadTests : HandlerRig
             return BlockAsync(record);
         }
     }
-
-    private GrpcTransport Connect() => new(Server.GrpcAddress, PatientClient.Options(Server.GrpcAddress), TimeProvider.System, NullLogger.Instance);
-
-    private StreamHouseClient Watched(GrpcTransport transport) => new(
-        PatientClient.Options(Server.GrpcAddress), new InterruptedTransport(transport) { AfterEachCall = Note }, _clock, new Random(1),
-        NullLoggerFactory.Instance);
 
     private void Note(object request)
     {

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
-using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Client;
 using StreamHouse.Client.Diagnostics;
 using StreamHouse.Records;
@@ -13,46 +12,42 @@ namespace StreamHouse.Tests.Telemetry;
 public sealed class ClientListeners;
 
 [Collection(nameof(ClientListeners))]
-public sealed class ClientTelemetryTests
+public sealed class ClientTelemetryTests : ClientRig
 {
-    private const string Topic = ProducerRig.Topic;
-
-    private readonly ProducerRig _rig = new();
-
     [Fact]
-    public void Trace_leads_from_the_caller_through_the_record_to_its_processing() => _rig.Time.Run(() =>
+    public void Trace_leads_from_the_caller_through_the_record_to_its_processing() => Run(() =>
     {
         using RecordedSpans spans = new(StreamHouseTelemetry.Name, samplesNewTraces: true);
         using (Activity caller = StartCaller(ActivityTraceFlags.Recorded))
         {
-            _ = _rig.Producer.SendAsync(Topic, default, "a"u8).AsTask();
+            _ = Producer.SendAsync(Topic, default, "a"u8).AsTask();
             Activity.Current.ShouldBe(caller);
-            _rig.Time.Await(_rig.Producer.FlushAsync());
+            Time.Await(Producer.FlushAsync());
             spans.Named("send orders").ShouldHaveSingleItem().ParentId.ShouldBe(caller.Id);
         }
         Activity send = spans.Named("send orders")[0];
         send.Kind.ShouldBe(ActivityKind.Producer);
         send.GetTagItem("messaging.streamhouse.offset").ShouldBe(0L);
 
-        using Activity process = _rig.Time.Await(ReadFirstAsync()).StartProcessing()!;
+        using Activity process = Time.Await(ReadFirstAsync()).StartProcessing()!;
 
         (process.DisplayName, process.Kind, process.ParentId).ShouldBe(("process orders", ActivityKind.Consumer, send.Id));
         spans.Named("receive orders").ShouldHaveSingleItem();
-        using Activity batch = new ConsumedBatch(Topic, 0, _rig.Cluster.Partition(Topic, 0).Batches[0].Bytes).StartProcessing()!;
+        using Activity batch = new ConsumedBatch(Topic, 0, Sent[0].Bytes).StartProcessing()!;
         batch.Links.ShouldHaveSingleItem().Context.SpanId.ShouldBe(send.SpanId);
     });
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Context_that_is_not_sampled_travels_only_if_something_listens(bool listens) => _rig.Time.Run(() =>
+    public void Context_that_is_not_sampled_travels_only_if_something_listens(bool listens) => Run(() =>
     {
         using RecordedSpans? spans = listens ? new(StreamHouseTelemetry.Name, samplesNewTraces: true) : null;
         using Activity caller = StartCaller(ActivityTraceFlags.None);
 
-        _rig.Time.Await(_rig.Send("a"));
+        Time.Await(Send("a"));
 
-        (TraceHeaders.Read([.. _rig.Time.Await(ReadFirstAsync()).Headers])?.SpanId).ShouldBe(listens ? caller.SpanId : null);
+        (TraceHeaders.Read([.. Time.Await(ReadFirstAsync()).Headers])?.SpanId).ShouldBe(listens ? caller.SpanId : null);
     });
 
     [Fact]
@@ -69,18 +64,18 @@ public sealed class ClientTelemetryTests
     }
 
     [Fact]
-    public void Record_keeps_the_context_that_it_has() => _rig.Time.Run(() =>
+    public void Record_keeps_the_context_that_it_has() => Run(() =>
     {
         using RecordedSpans spans = new(StreamHouseTelemetry.Name, samplesNewTraces: true);
 
-        _ = _rig.Producer.SendAsync(Topic, default, "a"u8, TraceHeaders.Create($"00-{1:x32}-{2:x16}-01", null)).AsTask();
+        _ = Producer.SendAsync(Topic, default, "a"u8, TraceHeaders.Create($"00-{1:x32}-{2:x16}-01", null)).AsTask();
 
-        RecordHeader header = _rig.Time.Await(ReadFirstAsync()).Headers.ShouldHaveSingleItem();
+        RecordHeader header = Time.Await(ReadFirstAsync()).Headers.ShouldHaveSingleItem();
         TraceHeaders.Read([header]).ShouldBe(spans.Named("send orders").Single().Links.Single().Context);
     });
 
     [Fact]
-    public void Metrics_and_spans_tell_sent_failed_and_consumed_records() => _rig.Time.Run(() =>
+    public void Metrics_and_spans_tell_sent_failed_and_consumed_records() => Run(() =>
     {
         using RecordedSpans spans = new(StreamHouseTelemetry.Name, samplesNewTraces: true);
         List<string> measured = [];
@@ -96,9 +91,9 @@ public sealed class ClientTelemetryTests
         listener.SetMeasurementEventCallback<double>((instrument, _, tags, _) => measured.Add($"{instrument.Name} {tags[1].Value}"));
         listener.Start();
 
-        _rig.Time.Await(_rig.Send("a"));
-        Should.Throw<StreamHouseException>(() => _rig.Time.Await(_rig.Send("b", partition: 9)));
-        _rig.Time.Await(ReadFirstAsync());
+        Time.Await(Send("a"));
+        Should.Throw<StreamHouseException>(() => Time.Await(Send("b", partition: 9)));
+        Time.Await(ReadFirstAsync());
 
         spans.Named("send orders").Select(s => s.Status).ShouldBe([ActivityStatusCode.Unset, ActivityStatusCode.Error]);
         measured.ShouldBe(
@@ -115,11 +110,9 @@ public sealed class ClientTelemetryTests
 
     private async Task<ConsumedRecord> ReadFirstAsync()
     {
-        await using StreamHouseClient client = new(new(), _rig.Cluster, _rig.Time, new Random(1), NullLoggerFactory.Instance);
+        await using StreamHouseClient client = Network.CreateClient(new(), Time);
         await using Consumer consumer = client.CreateConsumer();
         consumer.Assign(Topic, ConsumerStart.Earliest);
-        await using IAsyncEnumerator<ConsumedRecord> records = consumer.GetAsyncEnumerator();
-        await records.MoveNextAsync();
-        return records.Current;
+        return (await ReadAsync(consumer, 1))[0];
     }
 }

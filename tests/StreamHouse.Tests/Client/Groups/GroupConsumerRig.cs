@@ -1,55 +1,32 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Client;
 using StreamHouse.Contracts.Groups;
-using StreamHouse.Records;
+using StreamHouse.Rpc.V1;
 
 namespace StreamHouse.Tests.Client.Groups;
 
-/// <summary>Consumers of one group on the real coordinator, in virtual time.</summary>
-internal sealed class GroupConsumerRig
+/// <summary>Consumers of one group.</summary>
+public abstract class GroupConsumerRig : ClientRig
 {
-    public const string Topic = "orders";
-    public const string Group = "billing";
-
-    public GroupConsumerRig(int partitions)
-    {
-        Cluster.Topics[Topic] = partitions;
-        Cluster.Groups = new FakeGroups(Cluster, Time);
-    }
-
-    public VirtualTime Time { get; } = new();
-
-    public FakeCluster Cluster { get; } = new();
+    internal const string Group = "billing";
 
     /// <summary>The owner of each partition, as reported to the listeners.</summary>
-    public Dictionary<TopicPartition, GroupUser> Owners { get; } = [];
+    internal Dictionary<TopicPartition, GroupUser> Owners { get; } = [];
 
     /// <summary>Partitions that one member got while another still had them.</summary>
-    public List<string> Violations { get; } = [];
+    internal List<string> Violations { get; } = [];
 
     /// <summary>Adds a member that reads.</summary>
-    public GroupUser Join(GroupMemberOptions? membership = null, Func<ConsumerOptions, ConsumerOptions>? change = null)
+    internal GroupUser Join(GroupMemberOptions? membership = null, Func<ConsumerOptions, ConsumerOptions>? change = null)
     {
         ConsumerOptions options = new() { Group = Group, Membership = membership ?? new GroupMemberOptions() };
         return new GroupUser(this, change?.Invoke(options) ?? options);
     }
 
-    public void Append(int partition, int count)
-    {
-        RecordBatchBuilder builder = new();
-        for (int i = 0; i < count; i++)
-        {
-            builder.Add(Time.Now.ToUnixTimeMilliseconds(), default, "v"u8);
-        }
-        Cluster.Partition(Topic, partition).Append(builder.Build(RecordBatchOptions.Default).ToArray());
-        Cluster.Wake();
-    }
+    internal void Advance(double seconds) => Time.Advance(TimeSpan.FromSeconds(seconds));
 
-    public void Advance(double seconds) => Time.Advance(TimeSpan.FromSeconds(seconds));
+    internal GroupDescription Describe() => Time.Await(Broker.Groups.DescribeAsync(Group, CancellationToken.None));
 
-    public GroupDescription Describe() => Cluster.Groups!.Describe(Group);
-
-    public long? Committed(int partition) => Cluster.Committed.TryGetValue((Group, Topic, partition), out long offset) ? offset : null;
+    internal long? Committed(int partition) => Committed(Group, partition);
 }
 
 /// <summary>A group member: its consumer, its connection, and the loop that reads from it.</summary>
@@ -63,16 +40,18 @@ internal sealed class GroupUser : IRebalanceListener, IAsyncDisposable
     {
         _rig = rig;
         _free.SetResult();
-        Transport = new CuttableTransport(rig.Cluster);
-        Admin admin = new(new RetryingCaller(Transport, new RetryOptions(), TimeSpan.FromSeconds(15), rig.Time, new Random(1)));
-        Consumer = new Consumer(Transport, admin, options, rig.Time, new Random(1), NullLogger.Instance);
-        Consumer.Subscribe([GroupConsumerRig.Topic], this);
+        Network = new(rig.Network) { DelayOf = request => request is JoinGroupRequest ? JoinDelay : Task.CompletedTask };
+        Consumer = rig.NewConsumer(options, Network);
+        Consumer.Subscribe([ClientRig.Topic], this);
         Reading = ReadAsync();
     }
 
     public Consumer Consumer { get; }
 
-    public CuttableTransport Transport { get; }
+    public FaultyTransport Network { get; }
+
+    /// <summary>Holds back the responses to joins until it completes.</summary>
+    public Task JoinDelay { get; set; } = Task.CompletedTask;
 
     public Task Reading { get; }
 

@@ -1,10 +1,7 @@
 using System.Text;
-using Google.Protobuf;
-using Grpc.Core;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Client;
 using StreamHouse.Client.Transport;
-using StreamHouse.Rpc.V1;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Rpc;
 using StreamHouse.Tests.Security;
@@ -12,12 +9,11 @@ using StreamHouse.Tests.Security;
 namespace StreamHouse.Tests.Client.Transactions;
 
 /// <summary>The real client and the real engine, joined by gRPC. Tests can lose responses. The topics "in" and "out" have two partitions.</summary>
-internal sealed class TransactionRig : IClientTransport
+internal sealed class TransactionRig
 {
     private static readonly RetryOptions Quick = new() { BackoffInitial = TimeSpan.FromMilliseconds(5), BackoffMax = TimeSpan.FromMilliseconds(50) };
 
     private readonly JumpingClock _clock = new();
-    private GrpcTransport _inner = null!;
 
     public EngineRig Engine { get; private set; } = null!;
 
@@ -26,7 +22,7 @@ internal sealed class TransactionRig : IClientTransport
     public StreamHouseClient Client { get; private set; } = null!;
 
     /// <summary>Selects the requests that the server serves, but whose responses are lost.</summary>
-    public Func<IMessage, bool> LosesResponse { get; set; } = _ => false;
+    public Func<object, bool> LosesResponse { get; set; } = _ => false;
 
     /// <summary>Whether the responses to batches are lost.</summary>
     public bool LosesAcknowledgements { get; set; }
@@ -38,9 +34,10 @@ internal sealed class TransactionRig : IClientTransport
     {
         TransactionRig rig = new() { Engine = await EngineRig.StartAsync(clock: engineClock) };
         rig.Grpc = await GrpcTestServer.StartAsync(rig.Engine.Broker);
-        StreamHouseClientOptions options = PatientClient.Options(rig.Grpc.Address.ToString());
-        rig._inner = new GrpcTransport(options.Addresses[0], options, TimeProvider.System, NullLogger.Instance, null);
-        rig.Client = new StreamHouseClient(options, rig, rig._clock, Random.Shared, NullLoggerFactory.Instance);
+        string address = rig.Grpc.Address.ToString();
+        FaultyTransport network = new(address) { AfterCall = (request, _) => rig.LoseIfSelected(request) };
+        network.OnBatch = call => rig.LoseAsync(network.Inner.ProduceAsync(call));
+        rig.Client = new StreamHouseClient(PatientClient.Options(address), network, rig._clock, Random.Shared, NullLoggerFactory.Instance);
         await rig.Client.Admin.CreateTopicAsync(new NewTopic("in") { Partitions = 2 }, Ct);
         await rig.Client.Admin.CreateTopicAsync(new NewTopic("out") { Partitions = 2 }, Ct);
         return rig;
@@ -94,25 +91,18 @@ internal sealed class TransactionRig : IClientTransport
         await Engine.DisposeAsync();
     }
 
-    async Task<TResponse> IClientTransport.CallAsync<TRequest, TResponse>(
-        Method<TRequest, TResponse> method, TRequest request, TimeSpan timeout, CancellationToken ct)
+    private void LoseIfSelected(object request)
     {
-        TResponse response = await _inner.CallAsync(method, request, timeout, ct);
-        return LosesResponse(request) ? throw Lose() : response;
+        if (LosesResponse(request))
+        {
+            throw Lose();
+        }
     }
-
-    Task<ProduceOutcome> IClientTransport.ProduceAsync(in ProduceCall call) => LoseAsync(_inner.ProduceAsync(call));
-
-    IDeliveryStream IClientTransport.Subscribe(SubscribeRequest request) => _inner.Subscribe(request);
-
-    IAsyncEnumerable<WatchClusterResponse> IClientTransport.WatchClusterAsync(CancellationToken ct) => _inner.WatchClusterAsync(ct);
-
-    ValueTask IAsyncDisposable.DisposeAsync() => _inner.DisposeAsync();
 
     private StreamHouseException Lose()
     {
         _clock.Advance(AreLossesLong ? new ProducerOptions().DeliveryTimeout : TimeSpan.Zero);
-        return new(StreamHouseErrorCode.Unavailable, "Lost.", isRetriable: true, isOutcomeUnknown: true);
+        return FaultyTransport.Lost();
     }
 
     private async Task<ProduceOutcome> LoseAsync(Task<ProduceOutcome> sent)

@@ -9,21 +9,19 @@ using AgentState = StreamHouse.Rpc.V1.AgentState;
 namespace StreamHouse.Tests.Client.Routing;
 
 /// <summary>
-/// Several servers over one log. Each answers only for the partitions that it leads, and names the leader of the others. API servers answer for all.
+/// Several addresses of the rig's one engine. The test decides which of them respond, and which redirect the client to another one.
 /// </summary>
-internal sealed class FakeFleet(FakeCluster log, TimeProvider clock)
+internal sealed class ScriptedFleet(ClientRig rig)
 {
-    private readonly Dictionary<(string Topic, int Partition), string> _leaders = [];
+    private readonly Dictionary<int, string> _leaders = [];
     private readonly HashSet<string> _dead = [];
     private readonly HashSet<string> _silent = [];
-    private readonly Dictionary<string, Dictionary<(string Topic, int Partition), string>> _oldViews = [];
+    private readonly Dictionary<string, Dictionary<int, string>> _oldViews = [];
 
     /// <summary>The requests that a server refused because another one leads the partition.</summary>
     public int Refused { get; private set; }
 
-    public FakeCluster Log => log;
-
-    /// <summary>Whether all servers are API servers.</summary>
+    /// <summary>Whether all servers are API servers, which answer for all partitions.</summary>
     public bool ForwardsAll { get; init; }
 
     /// <summary>The failure zones of the servers.</summary>
@@ -47,11 +45,11 @@ internal sealed class FakeFleet(FakeCluster log, TimeProvider clock)
     /// <summary>The servers to which the client has a connection, in the order of the connections.</summary>
     public List<string> Connected { get; } = [];
 
-    public void Lead(string server, string topic, params int[] partitions)
+    public void Lead(string server, params int[] partitions)
     {
         foreach (int partition in partitions)
         {
-            _leaders[(topic, partition)] = server;
+            _leaders[partition] = server;
         }
     }
 
@@ -68,32 +66,32 @@ internal sealed class FakeFleet(FakeCluster log, TimeProvider clock)
     public IClientTransport Connect(string server)
     {
         Connected.Add(server);
-        return new Server(this, server, clock);
+        return new Server(this, server, rig);
     }
 
-    private bool Leads(string server, string topic, int partition) => ForwardsAll || _leaders[(topic, partition)] == server;
+    private bool Leads(string server, int partition) => ForwardsAll || _leaders[partition] == server;
 
     private void ThrowIfDead(string server)
     {
         if (_dead.Contains(server))
         {
-            throw FakeCluster.NoResponse();
+            throw FaultyTransport.NoResponse();
         }
     }
 
-    private string LeaderInViewOf(string server, string topic, int partition) => _oldViews.GetValueOrDefault(server, _leaders)[(topic, partition)];
+    private string LeaderInViewOf(string server, int partition) => _oldViews.GetValueOrDefault(server, _leaders)[partition];
 
-    private StreamHouseException NotLeader(string server, string topic, int partition)
+    private StreamHouseException NotLeader(string server, int partition)
     {
         Refused++;
-        string leader = LeaderInViewOf(server, topic, partition);
+        string leader = LeaderInViewOf(server, partition);
         return new StreamHouseException(StreamHouseErrorCode.NotLeader, "Another server leads the partition.", isRetriable: true)
         {
             IsResponse = true, Server = leader == server ? null : leader,
         };
     }
 
-    private sealed class Server(FakeFleet fleet, string address, TimeProvider clock) : IClientTransport
+    private sealed class Server(ScriptedFleet fleet, string address, ClientRig rig) : IClientTransport
     {
         public async Task<TResponse> CallAsync<TRequest, TResponse>(
             Method<TRequest, TResponse> method, TRequest request, TimeSpan timeout, CancellationToken ct)
@@ -102,12 +100,12 @@ internal sealed class FakeFleet(FakeCluster log, TimeProvider clock)
         {
             if (request is GetStatusRequest)
             {
-                fleet.Checks.Add((address, clock.GetUtcNow()));
+                fleet.Checks.Add((address, rig.Time.Now));
             }
             fleet.ThrowIfDead(address);
             if (fleet._silent.Contains(address))
             {
-                await Task.Delay(timeout, clock, ct);
+                await Task.Delay(timeout, rig.Time, ct);
                 throw new StreamHouseException(StreamHouseErrorCode.TimedOut, "The server does not respond.", isRetriable: true);
             }
             if (request is GetStatusRequest)
@@ -129,24 +127,22 @@ internal sealed class FakeFleet(FakeCluster log, TimeProvider clock)
                 groups.Groups.Add(fleet.Groups[address].Select(g => new ListConsumerGroupsResponse.Types.Group { Group_ = g }));
                 return (TResponse)(IMessage)groups;
             }
-            TResponse response = await fleet.Log.CallAsync(method, request, timeout, ct);
+            TResponse response = await rig.Network.CallAsync(method, request, timeout, ct);
             if (response is GetTopicResponse topic)
             {
-                topic.Partitions.AddRange(Enumerable.Range(0, topic.Topic.Partitions)
-                    .Select(p => new PartitionState
-                    {
-                        Partition = p, LeaderAddress = fleet.ForwardsAll ? "" : fleet.LeaderInViewOf(address, topic.Topic.Name, p),
-                    }));
+                foreach (PartitionState state in topic.Partitions)
+                {
+                    state.LeaderAddress = fleet.ForwardsAll ? "" : fleet.LeaderInViewOf(address, state.Partition);
+                }
             }
             else if (response is ListOffsetsResponse offsets)
             {
-                string name = ((ListOffsetsRequest)(object)request).Topic;
-                foreach (PartitionOffset offset in offsets.Offsets.Where(o => !Leads(name, o.Partition)))
+                foreach (PartitionOffset offset in offsets.Offsets.Where(o => !fleet.Leads(address, o.Partition)))
                 {
                     offset.Offset = -1;
                     offset.Error = new ErrorDetail
                     {
-                        Code = ErrorCode.NotLeader, Retriable = true, Server = fleet.NotLeader(address, name, offset.Partition).Server ?? "",
+                        Code = ErrorCode.NotLeader, Retriable = true, Server = fleet.NotLeader(address, offset.Partition).Server ?? "",
                     };
                 }
             }
@@ -156,11 +152,11 @@ internal sealed class FakeFleet(FakeCluster log, TimeProvider clock)
         public Task<ProduceOutcome> ProduceAsync(in ProduceCall call)
         {
             fleet.Streams.Add((address, call.Partition));
-            return fleet._dead.Contains(address) ? Task.FromResult(new ProduceOutcome(FakeCluster.NoResponse()))
+            return fleet._dead.Contains(address) ? Task.FromResult(new ProduceOutcome(FaultyTransport.NoResponse()))
                 : fleet.Faults.TryGetValue(address, out StreamHouseErrorCode fault)
-                    ? Task.FromResult(new ProduceOutcome(new StreamHouseException(fault, "The test says so.", isRetriable: true) { IsResponse = true }))
-                : Leads(call.Topic, call.Partition) ? fleet.Log.ProduceAsync(call)
-                : Task.FromResult(new ProduceOutcome(fleet.NotLeader(address, call.Topic, call.Partition)));
+                    ? Task.FromResult(new ProduceOutcome(new StreamHouseException(fault, "A fault.", isRetriable: true) { IsResponse = true }))
+                : fleet.Leads(address, call.Partition) ? rig.Network.ProduceAsync(call)
+                : Task.FromResult(new ProduceOutcome(fleet.NotLeader(address, call.Partition)));
         }
 
         public IAsyncEnumerable<WatchClusterResponse> WatchClusterAsync(CancellationToken ct) => throw new NotSupportedException();
@@ -172,7 +168,7 @@ internal sealed class FakeFleet(FakeCluster log, TimeProvider clock)
                 fleet.Streams.Add((address, start.Partition));
                 fleet.Subscribed[start.Partition] = address;
             }
-            return new Stream(fleet, address, request, fleet.Log.Subscribe(request));
+            return new Stream(fleet, address, request, rig.Network.Subscribe(request));
         }
 
         public ValueTask DisposeAsync()
@@ -180,11 +176,9 @@ internal sealed class FakeFleet(FakeCluster log, TimeProvider clock)
             fleet.Connected.Remove(address);
             return default;
         }
-
-        private bool Leads(string topic, int partition) => fleet.Leads(address, topic, partition);
     }
 
-    private sealed class Stream(FakeFleet fleet, string address, SubscribeRequest request, IDeliveryStream inner) : IDeliveryStream
+    private sealed class Stream(ScriptedFleet fleet, string address, SubscribeRequest request, IDeliveryStream inner) : IDeliveryStream
     {
         private readonly HashSet<int> _refused = [];
         private Delivery? _next;
@@ -214,7 +208,7 @@ internal sealed class FakeFleet(FakeCluster log, TimeProvider clock)
                     return moved;
                 }
                 (Delivery? delivery, _next) = (_next, null);
-                if (delivery is null || !_refused.Contains(delivery.Partition))
+                if (delivery is null or { IsHeartbeat: true } || !_refused.Contains(delivery.Partition))
                 {
                     return delivery;
                 }
@@ -228,13 +222,13 @@ internal sealed class FakeFleet(FakeCluster log, TimeProvider clock)
         {
             foreach (PartitionStart p in request.Partitions)
             {
-                if (!fleet.Leads(address, request.Topic, p.Partition) && _refused.Add(p.Partition))
+                if (!fleet.Leads(address, p.Partition) && _refused.Add(p.Partition))
                 {
-                    return new Delivery(null) { Partition = p.Partition, Error = fleet.NotLeader(address, request.Topic, p.Partition) };
+                    return new Delivery(null) { Partition = p.Partition, Error = fleet.NotLeader(address, p.Partition) };
                 }
             }
             return _refused.Count > 0 && _refused.Count == request.Partitions.Count
-                ? throw fleet.NotLeader(address, request.Topic, request.Partitions[0].Partition) : null;
+                ? throw fleet.NotLeader(address, request.Partitions[0].Partition) : null;
         }
     }
 }
