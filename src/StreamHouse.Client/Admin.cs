@@ -315,7 +315,7 @@ public sealed class Admin : IAdmin
         request.Partitions.Add(partitions ?? []);
         ListOffsetsResponse answer =
             await AboutAsync(topic, _caller.CallAsync(AdminService.ListOffsets, request, isRepeatable: true, ct)).OffContext();
-        return (answer, Conversions.ToReached(answer.Consistency, offset.Consistency));
+        return (answer, Conversions.ToReached(answer.Consistency));
     }
 
     internal Task CommitAsync(string group, IEnumerable<Rpc.V1.GroupOffset> offsets, CancellationToken ct) => _caller.CallAsync(

@@ -34,6 +34,6 @@ public sealed class PartitionReader
         }
         return new PartitionRead(
             new ConsumedBatch(partition, response.Batches.Memory, offset, response.HighWatermark), response.LastStableOffset,
-            Conversions.ToReached(response.Consistency, consistency));
+            Conversions.ToReached(response.Consistency));
     }
 }

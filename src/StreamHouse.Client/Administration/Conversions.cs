@@ -30,12 +30,9 @@ internal static class Conversions
     };
 
     /// <summary>Returns the level that a response has reached.</summary>
-    /// <exception cref="StreamHouseException">The server has ignored the request for a linearizable read.</exception>
-    public static ReadConsistency ToReached(Rpc.V1.ReadConsistency reached, ReadConsistency asked) => reached switch
+    public static ReadConsistency ToReached(Rpc.V1.ReadConsistency reached) => reached switch
     {
         Rpc.V1.ReadConsistency.Linearizable => ReadConsistency.Linearizable,
-        _ when asked == ReadConsistency.Linearizable => throw new StreamHouseException(
-            StreamHouseErrorCode.InvalidRequest, "The server is too old for linearizable reads. Upgrade it, or use strong consistency."),
         Rpc.V1.ReadConsistency.Strong => ReadConsistency.Strong,
         _ => ReadConsistency.Eventual,
     };

@@ -118,16 +118,6 @@ public sealed class ConsumerTests : ClientRig
     });
 
     [Fact]
-    public void A_server_that_does_not_know_the_wanted_level_is_not_believed() => Run(() =>
-    {
-        Network.AfterCall = (_, response) => (response as Messages.ListOffsetsResponse)?.Consistency = default;
-        Consumer consumer = NewConsumer(ConsumerStart.Latest, new ConsumerOptions { StartConsistency = ReadConsistency.Linearizable });
-        Task<List<ConsumedRecord>> read = ReadAsync(consumer, 1);
-        Time.Settle();
-        read.Exception!.InnerException.ShouldBeOfType<StreamHouseException>().Message.ShouldContain("too old");
-    });
-
-    [Fact]
     public void An_error_for_one_partition_is_asked_away_while_it_is_retriable() => Run(() =>
     {
         Messages.PartitionOffset moved = new() { Offset = -1, Error = new() { Code = Messages.ErrorCode.NotLeader, Retriable = true } };

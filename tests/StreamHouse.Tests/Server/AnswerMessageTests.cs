@@ -3,7 +3,7 @@ using Google.Protobuf;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Services.Messages;
 
-namespace StreamHouse.Tests.Grpc;
+namespace StreamHouse.Tests.Server;
 
 public sealed class AnswerMessageTests
 {
