@@ -115,11 +115,13 @@ public sealed class LinkedSchemaTests
     [Fact]
     public async Task Two_regions_that_add_to_one_subject_get_each_others_schemas()
     {
-        using TcpListener door = new(IPAddress.Loopback, 0);
-        door.Start();
-        await using Rig east = await Rig.StartAsync(Often, $"Links:west:Address={door.LocalEndpoint}");
+        // Each of two servers needs the other's address at its start.
+        using TcpProxy door = new();
+        door.Hold();
+        await using Rig east = await Rig.StartAsync(Often, $"Links:west:Address={door.Address}");
         await using Rig west = await Rig.StartAsync(Often, $"Links:east:Address={east.Server.BootstrapServers}");
-        _ = ForwardAsync(door, IPEndPoint.Parse(west.Server.BootstrapServers));
+        door.Target = IPEndPoint.Parse(west.Server.BootstrapServers);
+        door.Heal(resets: false);
         int a = await east.Rest.RegisterAsync("s", Order), b = await west.Rest.RegisterAsync("s", Refund);
         int user = await east.Rest.RegisterAsync("user", Rest.Record("User", "last:Order"), references: Rest.Link("Order", "s"));
         await Task.WhenAll(east.CreateTopicAsync("a"), west.CreateTopicAsync("b"));
@@ -149,22 +151,5 @@ public sealed class LinkedSchemaTests
         Rig rig = await Rig.StartAsync([$"Links:east:Address={source.Server.BootstrapServers}", .. settings]);
         await rig.Client.Mirrors.CreateAsync("orders", "east");
         return rig;
-    }
-
-    // Each of two servers needs the other's address at its start.
-    private static async Task ForwardAsync(TcpListener door, IPEndPoint target)
-    {
-        try
-        {
-            using TcpClient from = await door.AcceptTcpClientAsync(), to = new();
-            _ = ForwardAsync(door, target);
-            await to.ConnectAsync(target);
-            Task[] copies = [from.GetStream().CopyToAsync(to.GetStream()), to.GetStream().CopyToAsync(from.GetStream())];
-            await Task.WhenAny(copies.Select(copy => copy.ContinueWith(static ended => ended.Exception, TaskScheduler.Default)));
-        }
-        catch (Exception e) when (e is SocketException or InvalidOperationException)
-        {
-            // The test has ended.
-        }
     }
 }

@@ -35,7 +35,7 @@ public sealed class ConsoleFleetTests(ConsoleFixture fixture, S3Server s3) : Bro
         // This address leads to one node at a time, so the test knows which one has the tab.
         IPEndPoint address = new(IPAddress.Loopback, FreePorts.Next());
         ConsoleTab tab;
-        using (new TcpLink(address, new IPEndPoint(IPAddress.Loopback, first.Http.Port)))
+        using (new TcpProxy(first.Http.Port, address))
         {
             tab = await OpenAsync("/audit", "admin", new Uri($"http://{address}"));
             tab.ExpectedErrors.AddRange(ConsoleHostingTests.ConnectionErrors);
@@ -46,7 +46,7 @@ public sealed class ConsoleFleetTests(ConsoleFixture fixture, S3Server s3) : Bro
             await Task.WhenAll(first.KillAsync(), fleet.Nodes[2].KillAsync());
             await Expect(tab.Page.Locator("#connection")).ToContainTextAsync("Reconnecting");
         }
-        using TcpLink moved = new(address, new IPEndPoint(IPAddress.Loopback, last.Http.Port));
+        using TcpProxy moved = new(last.Http.Port, address);
         await admin.Admin.CreateTopicAsync(new NewTopic("fleet.after"));
 
         await Expect(tab.Row("fleet.after")).ToBeVisibleAsync();

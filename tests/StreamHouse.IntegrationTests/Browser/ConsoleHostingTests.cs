@@ -38,7 +38,7 @@ public sealed class ConsoleHostingTests(ConsoleFixture fixture) : BrowserTest(fi
         (await StatusOfAsync("streams.example:8080")).ShouldBe(HttpStatusCode.OK);
         (await HasLoadedBlazorAsync(server)).ShouldBeTrue();
 
-        using TcpLink link = new(new IPEndPoint(IPAddress.Loopback, 0), new IPEndPoint(IPAddress.Loopback, server.Http.Port));
+        using TcpProxy link = new(server.Http.Port);
         ConsoleTab tab = await OpenAsync("/audit", user: null, new Uri($"http://{link.Address}"));
         tab.ExpectedErrors.AddRange(ConnectionErrors);
         await Expect(tab.Row("first")).ToContainTextAsync("Create topic");

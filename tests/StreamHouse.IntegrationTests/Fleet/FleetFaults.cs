@@ -83,7 +83,7 @@ internal static class FleetFaults
     // No connection works if the packets of one direction are lost.
     private static async Task CutAsync((FleetNode From, FleetNode To)[] pairs, Func<Task> meanwhile)
     {
-        TcpLink[] links = [.. pairs.SelectMany(p => new[] { p.To.Peers[p.From], p.From.Peers[p.To] })];
+        TcpProxy[] links = [.. pairs.SelectMany(p => new[] { p.To.Peers[p.From], p.From.Peers[p.To] })];
         foreach ((FleetNode from, FleetNode to) in pairs)
         {
             to.Peers[from].Cut(LinkDirections.ToServer);

@@ -16,8 +16,8 @@ internal sealed class FleetNode : IAsyncDisposable
     private readonly IPAddress _network;
     private readonly int _grpc = FreePorts.Next();
     private readonly int _peerPort = FreePorts.Next();
-    private readonly Dictionary<FleetNode, TcpLink> _peers = [];
-    private readonly List<TcpLink> _grpcLinks = [];
+    private readonly Dictionary<FleetNode, TcpProxy> _peers = [];
+    private readonly List<TcpProxy> _grpcLinks = [];
     private ServerProcess? _process;
 
     /// <param name="number">Its number in the fleet, from 1.</param>
@@ -33,13 +33,13 @@ internal sealed class FleetNode : IAsyncDisposable
         Kafka = $"127.0.0.1:{kafka}";
         Grpc = $"http://127.0.0.1:{_grpc}";
         Http = new Uri($"http://127.0.0.1:{FreePorts.Next()}");
-        Database = new TcpLink(new IPEndPoint(IPAddress.Loopback, 0), new IPEndPoint(IPAddress.Loopback, database.Port));
+        Database = new TcpProxy(database.Port);
         Bucket = new FaultyProxy(bucket["AWS_ENDPOINT_URL"]);
         _environment = new Dictionary<string, string>(bucket)
         {
             ["AGENT_ID"] = Name,
             ["AWS_ENDPOINT_URL"] = Bucket.Endpoint,
-            ["DATABASE_URL"] = $"postgres://{database.UserInfo}@127.0.0.1:{Database.Address.Port}{database.AbsolutePath}",
+            ["DATABASE_URL"] = $"postgres://{database.UserInfo}@127.0.0.1:{Database.Port}{database.AbsolutePath}",
         };
         _site = site.In(_folder).With(isApi ? ["Role=Api"] : []).With(
             $"GrpcPort={_grpc}", $"Peers:Port={_peerPort}", $"HttpPort={Http.Port}", $"KafkaPort={kafka}", "AdvertisedHost=localhost",
@@ -62,13 +62,13 @@ internal sealed class FleetNode : IAsyncDisposable
     public Uri Http { get; }
 
     /// <summary>Its connections to PostgreSQL.</summary>
-    public TcpLink Database { get; }
+    public TcpProxy Database { get; }
 
     /// <summary>Its connections to the bucket.</summary>
     public FaultyProxy Bucket { get; }
 
     /// <summary>The connections of other servers to its peer port.</summary>
-    public IReadOnlyDictionary<FleetNode, TcpLink> Peers => _peers;
+    public IReadOnlyDictionary<FleetNode, TcpProxy> Peers => _peers;
 
     public ServerProcess Process => _process ?? throw new InvalidOperationException($"{Name} does not run.");
 
@@ -96,7 +96,7 @@ internal sealed class FleetNode : IAsyncDisposable
         // Consoles and servers of 0.6.0 use the gRPC port.
         _grpcLinks.Add(LinkTo(_grpc));
 
-        TcpLink LinkTo(int port) => new(new IPEndPoint(peer._network, port), new IPEndPoint(IPAddress.Loopback, port));
+        TcpProxy LinkTo(int port) => new(port, new IPEndPoint(peer._network, port));
     }
 
     public async Task StartAsync()
@@ -136,7 +136,7 @@ internal sealed class FleetNode : IAsyncDisposable
         await (_process?.DisposeAsync() ?? ValueTask.CompletedTask);
         ForEachPeer(link => link.Dispose());
         Database.Dispose();
-        await Bucket.DisposeAsync();
+        Bucket.Dispose();
         Directory.Delete(_folder, recursive: true);
     }
 
@@ -148,9 +148,9 @@ internal sealed class FleetNode : IAsyncDisposable
         _process = null;
     }
 
-    private void ForEachPeer(Action<TcpLink> action)
+    private void ForEachPeer(Action<TcpProxy> action)
     {
-        foreach (TcpLink link in _peers.Values.Concat(_grpcLinks))
+        foreach (TcpProxy link in _peers.Values.Concat(_grpcLinks))
         {
             action(link);
         }

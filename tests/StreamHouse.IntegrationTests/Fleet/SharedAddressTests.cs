@@ -63,7 +63,7 @@ public sealed class SharedAddressTests(S3Server s3) : FolderTest, IClassFixture<
         HashSet<int> ids = [];
         for (int i = 0; i < 3; i++)
         {
-            using IAdminClient admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = balancer.Address })
+            using IAdminClient admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = $"{balancer.Address}" })
                 .SetLogHandler((_, _) => { }).Build();
             int id = admin.GetMetadata(TimeSpan.FromMinutes(1)).Brokers.Single().BrokerId;
             ConfigResource broker = new() { Type = ResourceType.Broker, Name = $"{id}" };
@@ -75,7 +75,7 @@ public sealed class SharedAddressTests(S3Server s3) : FolderTest, IClassFixture<
 
     private static async Task ProduceAsync(Balancer balancer, int recordsEach)
     {
-        ProducerConfig config = new() { BootstrapServers = balancer.Address, EnableIdempotence = true, ReconnectBackoffMaxMs = 500 };
+        ProducerConfig config = new() { BootstrapServers = $"{balancer.Address}", EnableIdempotence = true, ReconnectBackoffMaxMs = 500 };
         using IProducer<byte[], byte[]> producer = new ProducerBuilder<byte[], byte[]>(config).SetLogHandler((_, _) => { }).Build();
         await Task.WhenAll(Enumerable.Range(0, Partitions * recordsEach).Select(i => producer.ProduceAsync(
             new TopicPartition(Topic, i % Partitions), new Message<byte[], byte[]> { Value = BitConverter.GetBytes(i) })));
@@ -85,7 +85,7 @@ public sealed class SharedAddressTests(S3Server s3) : FolderTest, IClassFixture<
     {
         ConsumerConfig config = new()
         {
-            BootstrapServers = balancer.Address, GroupId = "billing", AutoOffsetReset = AutoOffsetReset.Earliest, ReconnectBackoffMaxMs = 500,
+            BootstrapServers = $"{balancer.Address}", GroupId = "billing", AutoOffsetReset = AutoOffsetReset.Earliest, ReconnectBackoffMaxMs = 500,
         };
         using IConsumer<byte[], byte[]> consumer = new ConsumerBuilder<byte[], byte[]>(config).BuildNoting(_errors);
         consumer.Subscribe(Topic);
@@ -97,59 +97,22 @@ public sealed class SharedAddressTests(S3Server s3) : FolderTest, IClassFixture<
         explain: () => $"Only {_read.Count} records were read.\n{string.Join('\n', _errors)}\n{string.Join('\n', servers.Select(s => s.Log))}");
 
     /// <summary>Gives each new connection to the next server.</summary>
-    private sealed class Balancer : IDisposable
+    private sealed class Balancer : TcpProxy
     {
-        private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-        private readonly ConcurrentDictionary<IPEndPoint, bool> _used = [];
+        private readonly ConcurrentDictionary<EndPoint, bool> _used = [];
         private int _next;
-
-        public Balancer()
-        {
-            _listener.Start();
-            Address = $"{_listener.LocalEndpoint}";
-            _ = AcceptAsync();
-        }
-
-        public string Address { get; }
 
         public IPEndPoint[] Servers { get; set; } = [];
 
         /// <summary>The number of servers that have had a connection.</summary>
         public int Used => _used.Count;
 
-        public void Dispose() => _listener.Dispose();
+        protected override EndPoint? ChooseTarget() => Servers is [_, ..] all ? all[(uint)Interlocked.Increment(ref _next) % all.Length] : null;
 
-        private async Task AcceptAsync()
+        protected override Task CarryAsync(Socket client, Socket server)
         {
-            try
-            {
-                while (true)
-                {
-                    _ = ServeAsync(await _listener.AcceptTcpClientAsync());
-                }
-            }
-            catch (Exception e) when (e is SocketException or ObjectDisposedException)
-            {
-                // The test has ended.
-            }
-        }
-
-        private async Task ServeAsync(TcpClient client)
-        {
-            using TcpClient accepted = client;
-            IPEndPoint[] servers = Servers;
-            IPEndPoint address = servers[(uint)Interlocked.Increment(ref _next) % servers.Length];
-            using TcpClient server = new();
-            try
-            {
-                await server.ConnectAsync(address);
-                _used[address] = true;
-                await Task.WhenAny(client.GetStream().CopyToAsync(server.GetStream()), server.GetStream().CopyToAsync(client.GetStream()));
-            }
-            catch (SocketException)
-            {
-                // The server has just died. The client connects again.
-            }
+            _used[server.RemoteEndPoint!] = true;
+            return base.CarryAsync(client, server);
         }
     }
 }

@@ -40,7 +40,7 @@ internal sealed class KafkaCrashAudit(S3Server s3, int seed)
     public async Task<string> RunAsync(int rounds)
     {
         long began = Stopwatch.GetTimestamp();
-        await using FaultyProxy store = new(s3.Endpoint);
+        using FaultyProxy store = new(s3.Endpoint);
         Dictionary<string, string> environment = new(s3.Environment) { ["AWS_ENDPOINT_URL"] = store.Endpoint };
         await using KafkaServer server = await KafkaServer.StartAsync(isRecorded: false, environment, Settings);
         await using (DotnetClient dotnet = new(server.Process.Grpc.ToString()))

@@ -10,7 +10,9 @@ namespace StreamHouse.IntegrationTests.Kafka;
 /// </summary>
 internal sealed class KafkaServer : IAsyncDisposable
 {
-    private readonly RecordingProxy _proxy;
+    private readonly TcpProxy _proxy = new();
+    private readonly string _capturePath = Path.Combine(Path.GetTempPath(), $"streamhouse-test-{Guid.NewGuid():n}.pcap");
+    private readonly PacketCapture? _capture;
     private readonly string _folder = TestSite.CreateFolder();
     private readonly TestSite _site;
     private readonly IReadOnlyDictionary<string, string>? _environment;
@@ -19,7 +21,8 @@ internal sealed class KafkaServer : IAsyncDisposable
     private KafkaServer(bool isRecorded, IReadOnlyDictionary<string, string>? environment, string[] settings)
     {
         _environment = environment;
-        _proxy = new RecordingProxy(isRecorded);
+        _capture = isRecorded ? new PacketCapture(_capturePath, _proxy.Port) : null;
+        _proxy.OpenTap = _capture is null ? null : () => _capture.Open().Add;
         _site = TestSite.Quiet.With(BackgroundWork.AllButRetention).In(_folder).With(settings);
     }
 
@@ -56,7 +59,7 @@ internal sealed class KafkaServer : IAsyncDisposable
     public async Task RestartAsync(bool kill)
     {
         Process.HasEnded.ShouldBeFalse($"The server ended by itself:\n{Process.Log}");
-        _proxy.Server = null;
+        _proxy.Target = null;
         if (kill)
         {
             await Process.KillAsync();
@@ -74,13 +77,13 @@ internal sealed class KafkaServer : IAsyncDisposable
     public async Task WireShouldBeWellFormedAsync(params int[] apis)
     {
         await DisposeAsync();
-        List<Tshark.KafkaFrame> frames = await Tshark.DissectAsync(_proxy.CapturePath, _proxy.Port);
+        List<Tshark.KafkaFrame> frames = await Tshark.DissectAsync(_capturePath, _proxy.Port);
         _isChecked = true;
-        Tshark.Malformed(frames).ShouldBeEmpty($"the capture is {_proxy.CapturePath}");
+        Tshark.Malformed(frames).ShouldBeEmpty($"the capture is {_capturePath}");
         (int Api, int Version)[] requests = [.. frames.SelectMany(f => f.Requests).Distinct().Order()];
         apis.Where(a => requests.All(r => r.Api != a)).ShouldBeEmpty("APIs the run has not used");
         TestContext.Current.TestOutputHelper?.WriteLine($"{frames.Count} frames, (API, version): {string.Join(' ', requests)}");
-        File.Delete(_proxy.CapturePath);
+        File.Delete(_capturePath);
     }
 
     public async ValueTask DisposeAsync()
@@ -88,18 +91,19 @@ internal sealed class KafkaServer : IAsyncDisposable
         if (Directory.Exists(_folder))
         {
             await (Process?.DisposeAsync() ?? ValueTask.CompletedTask);
-            await _proxy.DisposeAsync();
+            _proxy.Dispose();
+            _capture?.Dispose();
             Directory.Delete(_folder, recursive: true);
         }
         else if (!_isChecked)
         {
-            File.Delete(_proxy.CapturePath);
+            File.Delete(_capturePath);
         }
     }
 
     private async Task StartProcessAsync()
     {
         Process = await _site.With($"Kafka:AdvertisedListeners=internal://{Bootstrap}").StartProcessAsync(_environment);
-        _proxy.Server = IPEndPoint.Parse(Process.Kafka);
+        _proxy.Target = IPEndPoint.Parse(Process.Kafka);
     }
 }

@@ -50,7 +50,13 @@ internal sealed class PacketCapture : IDisposable
         }
     }
 
-    public void Dispose() => _file.Dispose();
+    public void Dispose()
+    {
+        lock (_lock)
+        {
+            _file.Dispose();
+        }
+    }
 
     private void Write(int client, bool fromClient, uint sequence, uint acknowledged, byte flags, ReadOnlySpan<byte> payload)
     {
@@ -92,8 +98,9 @@ internal sealed class PacketCapture : IDisposable
         private uint _toClient;
 
         /// <summary>Adds bytes sent in one direction. Call it before forwarding them, so that requests precede their responses.</summary>
-        public void Add(bool fromClient, ReadOnlySpan<byte> bytes)
+        public void Add(LinkDirections direction, Span<byte> bytes)
         {
+            bool fromClient = direction == LinkDirections.ToServer;
             lock (capture._lock)
             {
                 while (!bytes.IsEmpty)

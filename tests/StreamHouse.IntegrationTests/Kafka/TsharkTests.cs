@@ -94,12 +94,12 @@ public sealed class TsharkTests : IDisposable
         using (PacketCapture capture = new(_path, Port))
         {
             PacketCapture.Connection connection = capture.Open();
-            connection.Add(fromClient: true, Frame(new ApiVersionsRequest(), 0, 1));
-            connection.Add(fromClient: false, Answer(new ApiVersionsResponse { ApiKeys = [new() { ApiKey = 3, MaxVersion = 12 }] }, 0, 1));
-            connection.Add(fromClient: true, request);
+            connection.Add(LinkDirections.ToServer, Frame(new ApiVersionsRequest(), 0, 1));
+            connection.Add(LinkDirections.ToClient, Answer(new ApiVersionsResponse { ApiKeys = [new() { ApiKey = 3, MaxVersion = 12 }] }, 0, 1));
+            connection.Add(LinkDirections.ToServer, request);
             if (answer is not null)
             {
-                connection.Add(fromClient: false, answer);
+                connection.Add(LinkDirections.ToClient, answer);
             }
         }
         List<Tshark.KafkaFrame> frames = await Tshark.DissectAsync(_path, Port);

@@ -32,7 +32,7 @@ public sealed class AzureObjectStoreTests(Azurite azurite) : ObjectStoreContract
     [InlineData(InBlocks, "comp=blocklist")]
     public async Task A_write_whose_response_is_lost_is_recognized_as_our_own(int size, string marker)
     {
-        await using FaultyProxy proxy = new(_options.EndpointUrl!, marker);
+        using FaultyProxy proxy = new(_options.EndpointUrl!, marker);
         using IBucket store = Open(Through(proxy.Endpoint));
         proxy.Break(StoreFault.LostAnswer, requests: 2);
 
@@ -51,7 +51,7 @@ public sealed class AzureObjectStoreTests(Azurite azurite) : ObjectStoreContract
     [InlineData(StoreFault.CutBody)]
     public async Task Broken_requests_are_repeated(object fault)
     {
-        await using FaultyProxy proxy = new(_options.EndpointUrl!);
+        using FaultyProxy proxy = new(_options.EndpointUrl!);
         using IBucket store = Open(Through(proxy.Endpoint) with { AttemptTimeout = TimeSpan.FromSeconds(2) });
         byte[] content = Generate(100_000);
         byte[] read = new byte[content.Length];
@@ -103,7 +103,7 @@ public sealed class AzureObjectStoreTests(Azurite azurite) : ObjectStoreContract
         await ShouldFailAsync(WithSas("rl"), StoreRequirement.Put, "AZURE_STORAGE_SAS_TOKEN");
         await ShouldFailAsync(WithSas("rwl"), StoreRequirement.Delete, "AZURE_STORAGE_SAS_TOKEN");
         await ShouldFailAsync(WithSas("rwdl", hours: -1), StoreRequirement.Credentials, "valid now");
-        await using FaultyProxy proxy = new(_options.EndpointUrl!);
+        using FaultyProxy proxy = new(_options.EndpointUrl!);
         proxy.Break(StoreFault.Reset);
         await ShouldFailAsync(Through(proxy.Endpoint), StoreRequirement.Reachable, "AZURE_STORAGE_SERVICE_ENDPOINT");
     }

@@ -7,7 +7,9 @@ using System.Text;
 namespace StreamHouse.IntegrationTests.Objects;
 
 /// <summary>Forwards HTTP requests to an S3 server, and breaks as many of them as <see cref="Break"/> says.</summary>
-internal sealed class FaultyProxy : IAsyncDisposable
+/// <param name="target">The server's address.</param>
+/// <param name="marker">Text in the request line of the requests that may be broken.</param>
+internal sealed class FaultyProxy(string target, string marker = "") : TcpProxy(new DnsEndPoint(new Uri(target).Host, new Uri(target).Port))
 {
     private static readonly Dictionary<StoreFault, (string Status, string Code)> Refusals = new()
     {
@@ -15,26 +17,11 @@ internal sealed class FaultyProxy : IAsyncDisposable
         [StoreFault.ExpiredCredentials] = ("403 Forbidden", "ExpiredToken"),
     };
 
-    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly Uri _target;
-    private readonly string _marker;
-    private readonly Task _accepting;
     private readonly ConcurrentDictionary<StoreFault, int> _broken = new();
     private volatile StoreFault _fault;
     private int _left;
 
-    /// <param name="target">The server's address.</param>
-    /// <param name="marker">Text in the request line of the requests that may be broken.</param>
-    public FaultyProxy(string target, string marker = "")
-    {
-        _target = new Uri(target);
-        _marker = marker;
-        _listener.Start();
-        _accepting = AcceptAsync();
-    }
-
-    public string Endpoint => $"http://127.0.0.1:{((IPEndPoint)_listener.LocalEndpoint).Port}";
+    public string Endpoint => $"http://{Address}";
 
     /// <summary>How many requests are still to be broken.</summary>
     public int Left => Math.Max(0, Volatile.Read(ref _left));
@@ -50,59 +37,25 @@ internal sealed class FaultyProxy : IAsyncDisposable
     }
 
     /// <summary>Breaks no more requests.</summary>
-    public void Heal() => Volatile.Write(ref _left, 0);
-
-    public async ValueTask DisposeAsync()
+    public override void Heal(bool resets = true)
     {
-        await _stopping.CancelAsync();
-        await _accepting;
-        _listener.Stop();
-        _stopping.Dispose();
+        Volatile.Write(ref _left, 0);
+        base.Heal(resets);
     }
 
-    private async Task AcceptAsync()
+    protected override async Task CarryAsync(Socket client, Socket server)
     {
-        try
-        {
-            while (true)
-            {
-                _ = PassAsync(await _listener.AcceptTcpClientAsync(_stopping.Token));
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The proxy was stopped.
-        }
-    }
-
-    private async Task PassAsync(TcpClient client)
-    {
-        using (client)
-        using (var server = new TcpClient())
-        {
-            // Closing a socket resets its connection.
-            client.LingerState = server.LingerState = new LingerOption(enable: true, seconds: 0);
-            try
-            {
-                await server.ConnectAsync(_target.Host, _target.Port, _stopping.Token);
-                var connection = new Connection();
-                Task up = UpAsync(client.GetStream(), server.GetStream(), connection);
-                Task down = DownAsync(server.GetStream(), client.GetStream(), connection);
-                await await Task.WhenAny(up, down);
-                client.Close();
-                server.Close();
-                await Task.WhenAll(up, down);
-            }
-            catch (Exception e) when (e is IOException or SocketException or OperationCanceledException or ObjectDisposedException)
-            {
-                // One side closed the connection.
-            }
-        }
+        // Closing a socket resets its connection.
+        client.LingerState = server.LingerState = new LingerOption(enable: true, seconds: 0);
+        await using NetworkStream near = new(client, ownsSocket: true);
+        await using NetworkStream far = new(server, ownsSocket: true);
+        Connection connection = new();
+        await await Task.WhenAny(UpAsync(near, far, connection), DownAsync(far, near, connection));
     }
 
     private StoreFault? Next(string head)
     {
-        if (Volatile.Read(ref _left) <= 0 || !head.AsSpan(0, head.IndexOf('\r', StringComparison.Ordinal)).Contains(_marker, StringComparison.Ordinal))
+        if (Volatile.Read(ref _left) <= 0 || !head.AsSpan(0, head.IndexOf('\r', StringComparison.Ordinal)).Contains(marker, StringComparison.Ordinal))
         {
             return null;
         }
@@ -125,7 +78,7 @@ internal sealed class FaultyProxy : IAsyncDisposable
             int end;
             while ((end = EndOfHead(buffer.AsSpan(0, filled))) < 0)
             {
-                int read = await client.ReadAsync(buffer.AsMemory(filled), _stopping.Token);
+                int read = await client.ReadAsync(buffer.AsMemory(filled));
                 if (read == 0)
                 {
                     return;
@@ -142,7 +95,7 @@ internal sealed class FaultyProxy : IAsyncDisposable
             }
             if (fault is StoreFault.Stall)
             {
-                await client.CopyToAsync(Stream.Null, _stopping.Token);
+                await client.CopyToAsync(Stream.Null);
                 return;
             }
             bool isRefused = Refusals.TryGetValue(fault ?? StoreFault.CutBody, out (string Status, string Code) refusal);
@@ -150,19 +103,19 @@ internal sealed class FaultyProxy : IAsyncDisposable
             bool hasBody = !isRefused || !head.Contains("100-continue", StringComparison.OrdinalIgnoreCase);
             long left = fault is StoreFault.CutBody ? body / 2 : hasBody ? body : 0;
             int first = (int)Math.Min(filled - end, left);
-            Stream target = isRefused ? Stream.Null : server;
-            await target.WriteAsync(buffer.AsMemory(0, end + first), _stopping.Token);
+            Stream receiver = isRefused ? Stream.Null : server;
+            await receiver.WriteAsync(buffer.AsMemory(0, end + first));
             buffer.AsSpan(end + first, filled - end - first).CopyTo(buffer);
             filled -= end + first;
             left -= first;
             while (left > 0)
             {
-                int read = await client.ReadAsync(buffer.AsMemory(0, (int)Math.Min(buffer.Length, left)), _stopping.Token);
+                int read = await client.ReadAsync(buffer.AsMemory(0, (int)Math.Min(buffer.Length, left)));
                 if (read == 0)
                 {
                     return;
                 }
-                await target.WriteAsync(buffer.AsMemory(0, read), _stopping.Token);
+                await receiver.WriteAsync(buffer.AsMemory(0, read));
                 left -= read;
             }
             if (fault is StoreFault.CutBody && body > 0)
@@ -173,16 +126,16 @@ internal sealed class FaultyProxy : IAsyncDisposable
             {
                 string error = $"<?xml version=\"1.0\" encoding=\"UTF-8\"?><Error><Code>{refusal.Code}</Code><Message>says the test</Message></Error>";
                 string response = $"HTTP/1.1 {refusal.Status}\r\nContent-Type: application/xml\r\nContent-Length: {error.Length}\r\n\r\n{error}";
-                await client.WriteAsync(Encoding.ASCII.GetBytes(response), _stopping.Token);
+                await client.WriteAsync(Encoding.ASCII.GetBytes(response));
             }
         }
     }
 
-    private async Task DownAsync(NetworkStream server, NetworkStream client, Connection connection)
+    private static async Task DownAsync(NetworkStream server, NetworkStream client, Connection connection)
     {
         byte[] buffer = new byte[64 * 1024];
         int read;
-        while ((read = await server.ReadAsync(buffer, _stopping.Token)) > 0)
+        while ((read = await server.ReadAsync(buffer)) > 0)
         {
             bool isInterim = buffer.AsSpan(0, read).StartsWith("HTTP/1.1 100"u8);
             if (connection.Fault is StoreFault.LostAnswer && !isInterim)
@@ -194,11 +147,11 @@ internal sealed class FaultyProxy : IAsyncDisposable
                 int head = buffer.AsSpan(0, read).StartsWith("HTTP/1.1"u8) ? EndOfHead(buffer.AsSpan(0, read)) : 0;
                 if (head < read)
                 {
-                    await client.WriteAsync(buffer.AsMemory(0, head + ((read - head) / 2)), _stopping.Token);
+                    await client.WriteAsync(buffer.AsMemory(0, head + ((read - head) / 2)));
                     return;
                 }
             }
-            await client.WriteAsync(buffer.AsMemory(0, read), _stopping.Token);
+            await client.WriteAsync(buffer.AsMemory(0, read));
         }
     }
 

@@ -29,7 +29,7 @@ public sealed class S3ObjectStoreTests : ObjectStoreContract, IClassFixture<S3Se
     [InlineData((16 * 1024 * 1024) + 1, "uploadId=")]
     public async Task A_write_whose_answer_is_lost_is_recognised_as_our_own(int size, string marker)
     {
-        await using var proxy = new FaultyProxy(_server.Endpoint, marker);
+        using var proxy = new FaultyProxy(_server.Endpoint, marker);
         using S3ObjectStore store = Open(_server.Options with { EndpointUrl = proxy.Endpoint, RetryDelay = TimeSpan.FromMilliseconds(10), AttemptsMax = 10 });
         string key = $"{Prefix}/lost/{size}";
         proxy.Break(StoreFault.LostAnswer, requests: 3);
@@ -49,7 +49,7 @@ public sealed class S3ObjectStoreTests : ObjectStoreContract, IClassFixture<S3Se
     [InlineData(StoreFault.CutBody)]
     public async Task Broken_requests_are_repeated(object fault)
     {
-        await using var proxy = new FaultyProxy(_server.Endpoint);
+        using var proxy = new FaultyProxy(_server.Endpoint);
         using S3ObjectStore store = Open(_server.Options with { EndpointUrl = proxy.Endpoint, AttemptTimeout = TimeSpan.FromSeconds(2) });
         byte[] content = Generate(100_000);
         string key = $"{Prefix}/broken";
@@ -68,7 +68,7 @@ public sealed class S3ObjectStoreTests : ObjectStoreContract, IClassFixture<S3Se
     [Fact]
     public async Task Expired_credentials_are_named()
     {
-        await using var proxy = new FaultyProxy(_server.Endpoint);
+        using var proxy = new FaultyProxy(_server.Endpoint);
         using S3ObjectStore store = Open(_server.Options with { EndpointUrl = proxy.Endpoint });
         proxy.Break(StoreFault.ExpiredCredentials);
 

@@ -53,7 +53,7 @@ public sealed class BucketServerTests(S3Server s3) : IClassFixture<S3Server>
     [Fact]
     public async Task Start_waits_while_the_store_answers_503_says_so_and_then_creates_the_missing_bucket()
     {
-        await using FaultyProxy proxy = new(s3.Endpoint);
+        using FaultyProxy proxy = new(s3.Endpoint);
         proxy.Break(StoreFault.SlowDown);
         Dictionary<string, string> environment = s3.Environment;
         environment["AWS_ENDPOINT_URL"] = proxy.Endpoint;
@@ -71,7 +71,7 @@ public sealed class BucketServerTests(S3Server s3) : IClassFixture<S3Server>
     [Fact]
     public async Task Start_fails_if_the_store_does_not_recover_in_time()
     {
-        await using FaultyProxy proxy = new(s3.Endpoint);
+        using FaultyProxy proxy = new(s3.Endpoint);
         proxy.Break(StoreFault.SlowDown);
         Dictionary<string, string> environment = s3.Environment;
         environment["AWS_ENDPOINT_URL"] = proxy.Endpoint;

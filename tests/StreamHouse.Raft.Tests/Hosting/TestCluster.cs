@@ -11,7 +11,7 @@ internal sealed class TestCluster : IAsyncDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("raft-hosts-").FullName;
     private readonly Dictionary<int, IPEndPoint> _addresses = [];
-    private readonly Dictionary<(int From, int To), Relay> _relays = [];
+    private readonly Dictionary<(int From, int To), TcpProxy> _relays = [];
     private readonly Dictionary<int, TestNode> _nodes = [];
 
     public int Size { get; init; } = 3;
@@ -70,9 +70,9 @@ internal sealed class TestCluster : IAsyncDisposable
         await stopped.Host.DisposeAsync();
     }
 
-    public void Isolate(NodeId node) => _relays.Where(r => r.Key.From == node.Value || r.Key.To == node.Value).ToList().ForEach(r => r.Value.Cut());
+    public void Isolate(NodeId node) => _relays.Where(r => r.Key.From == node.Value || r.Key.To == node.Value).ToList().ForEach(r => r.Value.Hold());
 
-    public void Heal() => _relays.Values.ToList().ForEach(r => r.Heal());
+    public void Heal() => _relays.Values.ToList().ForEach(r => r.Heal(resets: false));
 
     public async Task<TestNode> LeaderAsync(int group = 0, TestNode? except = null)
     {

@@ -53,22 +53,27 @@ public sealed class LinkTests
     public async Task The_network_sees_neither_frames_nor_proofs()
     {
         using LinkRig rig = new();
-        using Wiretap network = new(rig.Address);
+        ConcurrentQueue<byte[]> sent = [];
+        using TcpProxy network = new(rig.Address);
+        network.OpenTap = () => (direction, bytes) => sent.Enqueue(direction == LinkDirections.ToServer ? bytes.ToArray() : []);
         (Link near, Link far) = await rig.OpenAsync(via: network.Address);
 
         await near.SendNoteAsync("a record"u8.ToArray());
 
         (await ReadAsync(far)).ShouldBe("a record"u8.ToArray());
-        (network.Heard.AsSpan().IndexOf("a record"u8), network.Heard.AsSpan().IndexOf(Patient.Keys.Proof)).ShouldBe((-1, -1));
+        byte[] heard = [.. sent.SelectMany(part => part)];
+        (heard.AsSpan().IndexOf("a record"u8), heard.AsSpan().IndexOf(Patient.Keys.Proof)).ShouldBe((-1, -1));
     }
 
     [Fact(Timeout = Limit)]
     public async Task A_damaged_frame_ends_the_link_and_does_not_arrive()
     {
         using LinkRig rig = new();
-        using Wiretap network = new(rig.Address);
+        bool damages = false;
+        using TcpProxy network = new(rig.Address) { PassesEnds = false };
+        network.OpenTap = () => (direction, bytes) => bytes[^1] ^= (byte)(damages && direction == LinkDirections.ToServer ? 1 : 0);
         (Link near, Link far) = await rig.OpenAsync(via: network.Address);
-        network.Damages = true;
+        damages = true;
 
         await near.SendNoteAsync([1, 2, 3]);
 
@@ -112,10 +117,10 @@ public sealed class LinkTests
     public async Task A_cut_ends_the_link_at_both_ends()
     {
         using LinkRig rig = new(Hasty());
-        using Wiretap network = new(rig.Address);
+        using TcpProxy network = new(rig.Address) { PassesEnds = false };
         (Link near, Link far) = await rig.OpenAsync(Hasty(), network.Address);
 
-        (network.LosesRequests, network.LosesAnswers) = (true, true);
+        network.Hold();
 
         (await Task.WhenAll(ReadAsync(near), ReadAsync(far))).ShouldAllBe(frame => frame.Length == 0);
     }
@@ -136,10 +141,10 @@ public sealed class LinkTests
     public async Task A_half_open_link_ends_at_both_ends()
     {
         using LinkRig rig = new(Hasty());
-        using Wiretap network = new(rig.Address);
+        using TcpProxy network = new(rig.Address) { PassesEnds = false };
         (Link near, Link far) = await rig.OpenAsync(Hasty(), network.Address);
 
-        network.LosesRequests = true;
+        network.Hold(LinkDirections.ToServer);
 
         (await Task.WhenAll(ReadAsync(near), ReadAsync(far))).ShouldAllBe(frame => frame.Length == 0);
     }

@@ -14,7 +14,7 @@ public sealed class StoreFaultTests(ITestOutputHelper output) : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("raft-store-").FullName;
     private readonly IPEndPoint[] _raft = [.. Nodes.Select(_ => FreePorts.Take())];
     private readonly IPEndPoint[] _http = [.. Nodes.Select(_ => FreePorts.Take())];
-    private readonly Dictionary<(int From, int To), Relay> _relays = [];
+    private readonly Dictionary<(int From, int To), TcpProxy> _relays = [];
     private readonly Dictionary<int, StoreProcess> _processes = [];
 
     private enum Fault
@@ -80,9 +80,9 @@ public sealed class StoreFaultTests(ITestOutputHelper output) : IDisposable
                 _processes[victim].Pause();
                 return _processes[victim].Resume;
             default:
-                List<Relay> cut = [.. _relays
+                List<TcpProxy> cut = [.. _relays
                     .Where(r => IsCut(r.Key.From, r.Key.To) || (fault != Fault.CutOutgoing && IsCut(r.Key.To, r.Key.From))).Select(r => r.Value)];
-                cut.ForEach(r => r.Cut());
+                cut.ForEach(r => r.Hold());
                 return () => cut.ForEach(r => r.Heal(resets: Random.Shared.Next(2) == 0));
         }
 

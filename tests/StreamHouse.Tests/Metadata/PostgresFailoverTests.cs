@@ -107,7 +107,7 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
     [Long("It starts processes for a rare setting or fault.")]
     public async Task A_failover_behind_one_address_is_trusted_only_with_synchronous_replication()
     {
-        using SwitchProxy proxy = new(_primary);
+        using TcpProxy proxy = new(_primary);
         await using SqlMetadataStore safe = await OpenAsync(proxy);
         await using SqlMetadataStore lossy = await OpenAsync(proxy, "?options=-c%20synchronous_commit%3Dlocal");
         await PromoteAsync();
@@ -123,7 +123,7 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
     [Long("It starts processes for a rare setting or fault.")]
     public async Task A_failover_behind_a_pooler_is_noticed_although_the_connection_stays()
     {
-        using SwitchProxy proxy = new(_primary);
+        using TcpProxy proxy = new(_primary);
         await using Pooler pooler = await Pooler.StartAsync(proxy.Port);
         PostgresOptions options = new() { Url = pooler.Url("postgres") + "?options=-c%20synchronous_commit%3Dlocal", AllowLossyFailover = true };
         await using SqlMetadataStore lossy = await SqlMetadataStore.OpenPostgresAsync(options, NullLogger<SqlMetadataStore>.Instance, Ct);
@@ -169,7 +169,7 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
     public async Task An_upgraded_server_is_no_former_primary()
     {
         await PromoteAsync();
-        using SwitchProxy proxy = new(_standby);
+        using TcpProxy proxy = new(_standby);
         await using SqlMetadataStore store = await OpenAsync(proxy);
 
         proxy.SwitchTo(DatabaseUrl.Parse(await PostgresServer.CreateDatabaseAsync()).Hosts[0].Port);
@@ -257,7 +257,7 @@ public sealed class PostgresFailoverTests : IAsyncLifetime
 
     private static string Connect(int port) => $"Host=127.0.0.1;Port={port};Username=streamhouse;Database=postgres";
 
-    private static Task<SqlMetadataStore> OpenAsync(SwitchProxy proxy, string parameters = "") => SqlMetadataStore.OpenPostgresAsync(
+    private static Task<SqlMetadataStore> OpenAsync(TcpProxy proxy, string parameters = "") => SqlMetadataStore.OpenPostgresAsync(
         new PostgresOptions { Url = $"postgres://streamhouse@127.0.0.1:{proxy.Port}/postgres{parameters}", AllowLossyFailover = true },
         NullLogger<SqlMetadataStore>.Instance, Ct);
 

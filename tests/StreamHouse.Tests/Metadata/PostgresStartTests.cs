@@ -127,7 +127,7 @@ public sealed class PostgresStartTests
     public async Task An_old_server_is_refused()
     {
         DatabaseUrl url = DatabaseUrl.Parse(await PostgresServer.CreateDatabaseAsync());
-        using AgeingProxy proxy = new(url.Hosts[0].Port);
+        using TcpProxy proxy = new(url.Hosts[0].Port) { OpenTap = () => ReportVersion14 };
 
         string message = await RefusedAsync($"Host=127.0.0.1;Port={proxy.Port};Username={url.Settings.Username};Database={url.Database};SSL Mode=Disable");
         message.ShouldContain("has version 14.");
@@ -193,37 +193,11 @@ public sealed class PostgresStartTests
     private static Task<SqlMetadataStore> OpenAsync(PostgresOptions options, ILoggerFactory? log = null) =>
         SqlMetadataStore.OpenPostgresAsync(options, (log ?? NullLoggerFactory.Instance).CreateLogger<SqlMetadataStore>(), Ct);
 
-    /// <summary>Passes connections on to a server, but reports the version 14.</summary>
-    private sealed class AgeingProxy : IDisposable
+    private static void ReportVersion14(LinkDirections direction, Span<byte> bytes)
     {
-        private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-
-        public AgeingProxy(int serverPort)
+        if (direction == LinkDirections.ToClient && bytes.IndexOf("server_version\0"u8) is >= 0 and int at)
         {
-            _listener.Start();
-            _ = ServeAsync(serverPort);
-        }
-
-        public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
-
-        public void Dispose() => _listener.Dispose();
-
-        private async Task ServeAsync(int serverPort)
-        {
-            using TcpClient client = await _listener.AcceptTcpClientAsync();
-            using TcpClient server = new();
-            await server.ConnectAsync(IPAddress.Loopback, serverPort);
-            _ = client.GetStream().CopyToAsync(server.GetStream());
-            byte[] buffer = new byte[65536];
-            while (await server.GetStream().ReadAsync(buffer) is > 0 and int read)
-            {
-                int at = buffer.AsSpan(0, read).IndexOf("server_version\0"u8);
-                if (at >= 0)
-                {
-                    "14"u8.CopyTo(buffer.AsSpan(at + "server_version\0"u8.Length));
-                }
-                await client.GetStream().WriteAsync(buffer.AsMemory(0, read));
-            }
+            "14"u8.CopyTo(bytes[(at + "server_version\0"u8.Length)..]);
         }
     }
 }

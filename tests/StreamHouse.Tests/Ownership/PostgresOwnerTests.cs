@@ -173,7 +173,7 @@ public sealed class PostgresOwnerTests : IAsyncDisposable
     {
         string primary = await PostgresServer.ScriptAsync("start", Primary);
         await ShellAsync($"psql -Xq {primary} -c 'CREATE ROLE plain LOGIN; GRANT CREATE ON SCHEMA public TO plain'");
-        using SwitchProxy proxy = new(new Uri(primary).Port);
+        using TcpProxy proxy = new(new Uri(primary).Port);
         string url = $"postgres://plain@127.0.0.1:{proxy.Port}/postgres";
         SqlMetadataStore database = await OpenAsync(url);
         OwnerServer server = await _rig.StartAsync(database, Slow);

@@ -79,7 +79,7 @@ public sealed class LaneTests : IAsyncLifetime
     [Fact]
     public async Task A_new_stream_follows_a_broken_lane()
     {
-        using SwitchProxy proxy = new(_server.Address.Port);
+        using TcpProxy proxy = new(_server.Address.Port);
         await using GrpcTransport transport = Connect(proxy.Port);
         await SendUntilAsync(transport, () => _hasMoved);
 

@@ -25,7 +25,7 @@ internal sealed class ChaosFleet : IAsyncDisposable
     private static readonly int[] ClockMinutes = [4, -3, 0, -5, 2];
 
     private readonly List<FleetNode> _nodes = [];
-    private readonly List<TcpLink> _uplinks = [];
+    private readonly List<TcpProxy> _uplinks = [];
     private readonly ChaosReport _report;
 
     /// <summary>Starts nothing yet.</summary>
@@ -40,7 +40,7 @@ internal sealed class ChaosFleet : IAsyncDisposable
                 Prelude = $"mount -t tmpfs tmpfs /dev/shm && export LD_PRELOAD={FakeTime} FAKETIME={minutes:+0;-0}m "
                     + "FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0 FAKETIME_CACHE_DURATION=1000000",
             };
-            _uplinks.Add(new TcpLink(new IPEndPoint(IPAddress.Loopback, 0), IPEndPoint.Parse(new Uri(s3.Endpoint).Authority)));
+            _uplinks.Add(new TcpProxy(IPEndPoint.Parse(new Uri(s3.Endpoint).Authority)));
             node.Variables["AWS_ENDPOINT_URL"] = $"http://{_uplinks[^1].Address}";
             node.Variables["DATABASE_URL"] = Database.UrlFor(node.Name);
 
