@@ -4,6 +4,8 @@ using System.Net.Sockets;
 
 namespace StreamHouse.SharedTesting;
 
+#pragma warning disable CA1852 // Only some suites derive from the proxy.
+
 /// <summary>The directions of a connection.</summary>
 [Flags]
 internal enum LinkDirections

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Registry.Catalogs;

@@ -11,15 +11,12 @@ using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Hosting;
 using StreamHouse.Hosting.Stores;
 using StreamHouse.Testing.Resources;
+using StreamHouse.Tests.Engine;
 
 namespace StreamHouse.Testing.Tests;
 
-public sealed class EmbeddedServerTests : IDisposable
+public sealed class EmbeddedServerTests : FolderTest
 {
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("streamhouse-embedded-");
-
-    public void Dispose() => _folder.Delete(recursive: true);
-
     [Fact]
     public async Task Stop_completes_the_server_and_the_next_one_has_its_records()
     {
@@ -32,7 +29,7 @@ public sealed class EmbeddedServerTests : IDisposable
 
         await Task.WhenAll(first.StopAsync(), first.StopAsync(), first.DisposeAsync().AsTask());
 
-        File.Exists(Path.Combine(_folder.FullName, "endpoints.json")).ShouldBeFalse();
+        File.Exists(Path.Combine(Folder, "endpoints.json")).ShouldBeFalse();
         await using StreamHouseServer second = await StreamHouseServer.StartAsync(Options());
         (await Clients.ReadAsync(second.Endpoints.Http, "t")).ShouldBe(["kept"]);
     }
@@ -62,11 +59,11 @@ public sealed class EmbeddedServerTests : IDisposable
     {
         await using StreamHouseServer first = await StreamHouseServer.StartAsync(Options());
         StreamHouseServerOptions samePort = Options();
-        (samePort.Settings["DataDir"], samePort.Settings["KafkaPort"]) = (Path.Combine(_folder.FullName, "other"), first.Endpoints.Kafka.Split(':')[1]);
+        (samePort.Settings["DataDir"], samePort.Settings["KafkaPort"]) = (Path.Combine(Folder, "other"), first.Endpoints.Kafka.Split(':')[1]);
 
         (await Should.ThrowAsync<StreamHouseServerException>(() => StreamHouseServer.StartAsync(Options()))).ExitCode.ShouldBe(4);
         (await Should.ThrowAsync<StreamHouseServerException>(() => StreamHouseServer.StartAsync(samePort))).ExitCode.ShouldBe(5);
-        File.Exists(Path.Combine(_folder.FullName, "endpoints.json")).ShouldBeTrue();
+        File.Exists(Path.Combine(Folder, "endpoints.json")).ShouldBeTrue();
     }
 
     [Fact]
@@ -89,7 +86,7 @@ public sealed class EmbeddedServerTests : IDisposable
     public async Task Next_connection_gets_the_reloaded_certificate()
     {
         StreamHouseServerOptions options = Options();
-        string path = options.Settings["TlsCertificatePath"] = Path.Combine(_folder.FullName, "server.pem");
+        string path = options.Settings["TlsCertificatePath"] = Path.Combine(Folder, "server.pem");
         string first = WriteCertificate(path);
         await using StreamHouseServer server = await StreamHouseServer.StartAsync(options);
         await HandshakeAsync(server, first);
@@ -121,14 +118,14 @@ public sealed class EmbeddedServerTests : IDisposable
     public async Task After_a_failed_sync_the_server_acknowledges_nothing_and_closes_its_ports()
     {
         await using TestData data = new(isInMemory: true, TimeProvider.System);
-        BreakableLog? log = null;
-        await using StreamHouseServer server = await StartOnAsync(data, device => log = new BreakableLog(device));
+        GatedLogDevice? log = null;
+        await using StreamHouseServer server = await StartOnAsync(data, device => log = new GatedLogDevice(device));
         using IProducer<Null, string> producer = Clients.Producer(server.Endpoints.Kafka, c => (c.EnableIdempotence, c.MessageSendMaxRetries) = (false, 0));
         await producer.SendAsync("t", "safe");
         using HttpClient http = new();
         await using Stream events = await http.GetStreamAsync($"{server.Endpoints.Http}/v1/topics/t/events?from=latest");
 
-        log!.OnWrite = static frame => frame.Span.IndexOf("lost"u8) < 0 ? Task.CompletedTask : throw new IOException("The disk is gone.");
+        log!.InFlight = static frame => frame.Span.IndexOf("lost"u8) < 0 ? Task.CompletedTask : throw new IOException("The disk is gone.");
 
         await Should.ThrowAsync<ProduceException<Null, string>>(() => producer.SendAsync("t", "lost"));
         StreamHouseServerException failure = await Should.ThrowAsync<StreamHouseServerException>(() => server.Completion.WaitAsync(Eventually.Limit));
@@ -148,14 +145,14 @@ public sealed class EmbeddedServerTests : IDisposable
     public async Task Stop_with_a_hanging_disk_ends_with_an_error_and_without_an_acknowledgement()
     {
         await using TestData data = new(isInMemory: true, TimeProvider.System);
-        BreakableLog? log = null;
-        await using StreamHouseServer server = await StartOnAsync(data, device => log = new BreakableLog(device), shutdownTimeout: "1s");
+        GatedLogDevice? log = null;
+        await using StreamHouseServer server = await StartOnAsync(data, device => log = new GatedLogDevice(device), shutdownTimeout: "1s");
         using IProducer<Null, string> producer = Clients.Producer(server.Endpoints.Kafka, c => (c.EnableIdempotence, c.MessageSendMaxRetries) = (false, 0));
         await producer.SendAsync("t", "safe");
         TaskCompletionSource reached = new(TaskCreationOptions.RunContinuationsAsynchronously), disk = new();
 
         // An idle log writes an empty frame. A stop at that frame could come before the record, which would then wait for its whole timeout.
-        log!.OnWrite = frame =>
+        log!.InFlight = frame =>
         {
             if (frame.Span.IndexOf("hangs"u8) < 0)
             {
@@ -203,7 +200,7 @@ public sealed class EmbeddedServerTests : IDisposable
     }
 
     // Returns the thumbprint.
-    private static string WriteCertificate(string path)
+    internal static string WriteCertificate(string path)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using X509Certificate2 certificate = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256)
@@ -237,7 +234,7 @@ public sealed class EmbeddedServerTests : IDisposable
     {
         Settings =
         {
-            ["DataDir"] = _folder.FullName, ["KafkaPort"] = "0", ["GrpcPort"] = "0", ["HttpPort"] = "0", ["StartTimeout"] = "0s",
+            ["DataDir"] = Folder, ["KafkaPort"] = "0", ["GrpcPort"] = "0", ["HttpPort"] = "0", ["StartTimeout"] = "0s",
             ["Topics:PartitionsDefault"] = "1", ["ShutdownTimeout"] = "2m", ["Kafka:TlsHandshakeTimeout"] = "2m", ["Security:LoginTimeout"] = "2m",
         },
     };

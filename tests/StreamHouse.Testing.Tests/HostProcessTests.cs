@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
 using Confluent.Kafka;
@@ -43,7 +41,7 @@ public sealed class HostProcessTests : IDisposable
     {
         DirectoryInfo other = _folder.CreateSubdirectory("other");
         Environment.CurrentDirectory = _folder.FullName;
-        WriteCertificate("server.pem");
+        EmbeddedServerTests.WriteCertificate("server.pem");
         await using TestServer server = await TestServer.StartAsync(new TestServerOptions
         {
             Settings = { ["Audit:Path"] = "audit.jsonl", ["Http:TlsCertificatePath"] = "server.pem" },
@@ -71,7 +69,8 @@ public sealed class HostProcessTests : IDisposable
     [Fact]
     public async Task Logger_that_throws_harms_neither_the_server_nor_the_process()
     {
-        string certificate = WriteCertificate(Path.Combine(_folder.FullName, "server.pem"));
+        string certificate = Path.Combine(_folder.FullName, "server.pem");
+        EmbeddedServerTests.WriteCertificate(certificate);
         WatchedLogger log = new();
         await using TestServer server = await TestServer.StartAsync(
             new TestServerOptions { LoggerFactory = log, Topics = { ["t"] = 1 }, Settings = { ["Grpc:TlsCertificatePath"] = certificate } });
@@ -164,15 +163,6 @@ public sealed class HostProcessTests : IDisposable
         }
 
         Encoding.UTF8.GetString(text.ToArray()).ShouldBe("""{"n":-5,"m":{"-2":true},"e":"-1"}""");
-    }
-
-    private static string WriteCertificate(string path)
-    {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using X509Certificate2 certificate = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256)
-            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
-        File.WriteAllText(path, $"{certificate.ExportCertificatePem()}\n{key.ExportPkcs8PrivateKeyPem()}");
-        return path;
     }
 
     /// <summary>Counts the work that would wait for ever if the caller blocked its thread.</summary>

@@ -8,12 +8,9 @@ using StreamHouse.Hosting;
 namespace StreamHouse.Testing.Tests;
 
 /// <summary>A group can move to another server between a member's assignment and its question for the offsets.</summary>
-public sealed class MovedCoordinatorTests : IDisposable
+public sealed class MovedCoordinatorTests : FolderTest
 {
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory();
     private int _questions;
-
-    public void Dispose() => _folder.Delete(recursive: true);
 
     [Theory]
     [InlineData(IsolationLevel.ReadCommitted)]
@@ -21,7 +18,7 @@ public sealed class MovedCoordinatorTests : IDisposable
     public async Task Consumer_of_librdkafka_asks_for_its_offsets_again(IsolationLevel isolation)
     {
         StreamHouseServerOptions options = TestSettings.Of(new TestServerOptions());
-        options.Settings["DataDir"] = _folder.FullName;
+        options.Settings["DataDir"] = Folder;
         await using StreamHouseServer server = await StreamHouseServer.StartAsync(options, host => host with { WrapBroker = Wrap }, default);
         using IProducer<Null, string> producer = Clients.Producer(server.Endpoints.Kafka);
         await producer.SendAsync("t", "first");

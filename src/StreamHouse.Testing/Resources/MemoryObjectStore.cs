@@ -4,15 +4,18 @@ using StreamHouse.Broker.Segments;
 namespace StreamHouse.Testing.Resources;
 
 /// <summary>Objects in memory. Thread-safe.</summary>
-internal sealed class MemoryObjectStore(TimeProvider clock) : IObjectStore
+internal class MemoryObjectStore(TimeProvider clock) : IObjectStore
 {
-    private readonly ConcurrentDictionary<string, (byte[] Bytes, DateTimeOffset Created)> _objects = new(StringComparer.Ordinal);
-
     public string Location => "memory";
 
-    public bool IsLocal => true;
+    public bool IsLocal { get; set; } = true;
 
-    public Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct)
+    /// <summary>Gives new objects their time.</summary>
+    public TimeProvider Clock { get; set; } = clock;
+
+    protected ConcurrentDictionary<string, (byte[] Bytes, DateTimeOffset Created)> Objects { get; } = new(StringComparer.Ordinal);
+
+    public virtual Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct)
     {
         ObjectKey.ThrowIfInvalid(key);
         if (ct.IsCancellationRequested)
@@ -26,12 +29,12 @@ internal sealed class MemoryObjectStore(TimeProvider clock) : IObjectStore
             piece.CopyTo(bytes.AsMemory(at));
             at += piece.Length;
         }
-        return _objects.TryAdd(key, (bytes, clock.GetUtcNow())) ? Task.CompletedTask : Task.FromException(new ObjectExistsException(key));
+        return Objects.TryAdd(key, (bytes, Clock.GetUtcNow())) ? Task.CompletedTask : Task.FromException(new ObjectExistsException(key));
     }
 
-    public Task<int> ReadAsync(string key, long position, Memory<byte> destination, CancellationToken ct)
+    public virtual Task<int> ReadAsync(string key, long position, Memory<byte> destination, CancellationToken ct)
     {
-        if (!_objects.TryGetValue(key, out (byte[] Bytes, DateTimeOffset) found))
+        if (!Objects.TryGetValue(key, out (byte[] Bytes, DateTimeOffset) found))
         {
             return Task.FromException<int>(new ObjectNotFoundException(key));
         }
@@ -44,17 +47,17 @@ internal sealed class MemoryObjectStore(TimeProvider clock) : IObjectStore
     public Task<IReadOnlyList<StoredObject>> ListAsync(string prefix, string? after, int limit, CancellationToken ct) =>
         Task.FromResult<IReadOnlyList<StoredObject>>(
         [
-            .. _objects.Where(o => o.Key.StartsWith(prefix, StringComparison.Ordinal) && string.CompareOrdinal(o.Key, after) > 0)
+            .. Objects.Where(o => o.Key.StartsWith(prefix, StringComparison.Ordinal) && string.CompareOrdinal(o.Key, after) > 0)
                 .OrderBy(o => o.Key, StringComparer.Ordinal).Take(limit).Select(o => new StoredObject(o.Key, o.Value.Bytes.Length, o.Value.Created)),
         ]);
 
-    public Task DeleteAsync(string key, CancellationToken ct)
+    public virtual Task DeleteAsync(string key, CancellationToken ct)
     {
-        _objects.TryRemove(key, out _);
+        Objects.TryRemove(key, out _);
         return Task.CompletedTask;
     }
 
     public Task CheckAsync(CancellationToken ct) => Task.CompletedTask;
 
-    public void Clear() => _objects.Clear();
+    public void Clear() => Objects.Clear();
 }

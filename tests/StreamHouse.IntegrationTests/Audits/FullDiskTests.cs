@@ -4,6 +4,7 @@ using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Services.Starting;
 using StreamHouse.Tests.Sites;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Audits;
 
@@ -24,7 +25,7 @@ public sealed class FullDiskTests
             await Traffic.ProduceAsync(server, "a", "early", 5);
             await Traffic.ProduceAsync(server, "o", "early", 5);
             string ballast = Path.Combine(folder, "ballast");
-            Fill(ballast);
+            SmallDisk.Fill(ballast);
 
             (int acknowledged, StreamHouseException error) = await FillAsync(server, "a");
             (_, StreamHouseException objectError) = await FillAsync(server, "o");
@@ -71,12 +72,12 @@ public sealed class FullDiskTests
                     await Traffic.CreateAsync(server, $"t{i}");
                 }
                 await Traffic.ProduceAsync(server, "t0", "kept", 5);
-                Fill(Path.Combine(folder, "ballast"));
+                SmallDisk.Fill(Path.Combine(folder, "ballast"));
 
                 await DeleteTopicsAsync(server, "t1", "t2");
                 await server.KillAsync();
             }
-            Fill(Path.Combine(folder, "more-ballast"));
+            SmallDisk.Fill(Path.Combine(folder, "more-ballast"));
 
             await using ServerProcess again = await Site.In(folder).StartProcessAsync();
             await DeleteTopicsAsync(again, "t3", "t4");
@@ -95,7 +96,7 @@ public sealed class FullDiskTests
             await Traffic.CreateAsync(server, "a");
             await client.Recovery.CreateCheckpointAsync();
             string ballast = Path.Combine(folder, "ballast");
-            Fill(ballast);
+            SmallDisk.Fill(ballast);
 
             // The deletion frees a mebibyte of the reserve, which would be enough for a checkpoint.
             await client.Admin.DeleteTopicAsync("a");
@@ -125,7 +126,7 @@ public sealed class FullDiskTests
         await OnSmallDiskAsync(async folder =>
         {
             string ballast = Path.Combine(folder, "ballast");
-            Fill(ballast);
+            SmallDisk.Fill(ballast);
             await using ServerProcess hopeless = Site.In(folder).With("StartTimeout=2s").LaunchProcess();
             (await hopeless.WaitForExitAsync()).ShouldBe(ExitCode.DataFolderUnusable, hopeless.Log);
             hopeless.Log.ShouldContain("space", Case.Insensitive);
@@ -199,21 +200,4 @@ public sealed class FullDiskTests
 
     private static async Task BecomesReadyAsync(ServerProcess server) =>
         await Eventually.ValueAsync(() => ReadyAsync(server), ready => ready.Status == HttpStatusCode.OK);
-
-    private static void Fill(string path)
-    {
-        using FileStream ballast = new(path, FileMode.CreateNew);
-        try
-        {
-            while (true)
-            {
-                ballast.Write(new byte[65536]);
-                ballast.Flush();
-            }
-        }
-        catch (IOException)
-        {
-            // The file system is full, as intended.
-        }
-    }
 }

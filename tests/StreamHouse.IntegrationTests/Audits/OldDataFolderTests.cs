@@ -2,7 +2,6 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Cli;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Services.Starting;
 using StreamHouse.Tests.Sites;
 

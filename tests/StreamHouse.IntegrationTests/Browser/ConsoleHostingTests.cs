@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using StreamHouse.IntegrationTests.Fleet;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Services.Starting;
 using StreamHouse.Tests.Sites;

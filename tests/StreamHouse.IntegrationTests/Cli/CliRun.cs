@@ -17,6 +17,8 @@ internal sealed record CliRun(int ExitCode, byte[] OutputBytes, string Error)
 
     public JsonElement Json => JsonElement.Parse(OutputBytes);
 
+    private string Line { get; init; } = "";
+
     /// <summary>Runs streamctl against an address, or without one if it is null.</summary>
     public static Task<CliRun> RunAsync(Uri? address, params string[] args) => RunAsync(address, [], args, TestContext.Current.CancellationToken);
 
@@ -24,7 +26,8 @@ internal sealed record CliRun(int ExitCode, byte[] OutputBytes, string Error)
         await RunWithAsync(name => name == "STREAMHOUSE_ADDR" ? address?.GetLeftPart(UriPartial.Authority) : null, input, args, ct);
 
     /// <summary>Runs streamctl with environment variables.</summary>
-    public static async Task<CliRun> RunWithAsync(Func<string, string?> environment, byte[] input, string[] args, CancellationToken ct)
+    public static async Task<CliRun> RunWithAsync(
+        Func<string, string?> environment, byte[] input, string[] args, CancellationToken ct, bool isInteractive = false)
     {
         using MemoryStream output = new();
         await using StringWriter error = new();
@@ -37,9 +40,29 @@ internal sealed record CliRun(int ExitCode, byte[] OutputBytes, string Error)
                 Error = error,
                 Environment = environment,
                 CallTimeout = Tier.IsLong ? null : Eventually.Limit,
+                IsInputInteractive = isInteractive,
+                IsErrorInteractive = isInteractive,
             },
             ct);
-        return new CliRun(exitCode, output.ToArray(), error.ToString());
+        return new CliRun(exitCode, output.ToArray(), error.ToString()) { Line = string.Join(' ', args) };
+    }
+
+    /// <summary>Runs streamctl on a terminal, and types an answer.</summary>
+    public static Task<CliRun> AnswerAsync(Uri address, string answer, params string[] args) =>
+        RunWithAsync(_ => null, Encoding.UTF8.GetBytes(answer), [.. args, "--addr", $"{address}"], Ct, isInteractive: true);
+
+    /// <summary>Runs a line of streamctl, and checks it as <see cref="Exits"/> does.</summary>
+    public static async Task<CliRun> CheckAsync(Uri address, string line, int exitCode = 0, params string[] phrases) =>
+        (await RunAsync(address, line.Split(' '))).Exits(exitCode, phrases);
+
+    /// <summary>Checks the exit code and what the command has printed. The test's output gets all of it.</summary>
+    public CliRun Exits(int exitCode, params string[] phrases)
+    {
+        string all = $"{Output}{Error}";
+        TestContext.Current.TestOutputHelper?.WriteLine($"$ {Line}\n{all}");
+        ExitCode.ShouldBe(exitCode, $"{Line}: {all}");
+        phrases.Where(phrase => !all.Contains(phrase, StringComparison.Ordinal)).ShouldBeEmpty($"{Line}: {all}");
+        return this;
     }
 
     private static string FindExecutable()

@@ -6,22 +6,15 @@ using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Releases;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Tests.Clusters;
-using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Clusters;
 
 /// <summary>Follows "Upgrade" in docs/operate/cluster.md, from the latest release.</summary>
 [Collection(AuditSuite.Name)]
-public sealed class ClusterUpgradeTests(ITestOutputHelper output) : IAsyncDisposable
+public sealed class ClusterUpgradeTests(ITestOutputHelper output) : UpgradeTest
 {
-    private readonly ClusterSite _site = TestSite.Busy.CreateClusterSite(voters: 3);
-    private readonly Dictionary<string, ServerProcess> _nodes = [];
-    private readonly List<(string Name, ServerProcess Process)> _runs = [];
-    private readonly Dictionary<string, int> _kafkaPorts = "abc".ToDictionary(name => $"{name}", _ => FreePorts.Next());
     private int _topics;
-
-    private string Servers => string.Join(',', _kafkaPorts.Values.Select(port => $"127.0.0.1:{port}"));
 
     [Theory]
     [InlineData(false)]
@@ -29,20 +22,20 @@ public sealed class ClusterUpgradeTests(ITestOutputHelper output) : IAsyncDispos
     [Long("It builds the latest release, and restarts real nodes.")]
     public async Task Cluster_of_the_latest_release_is_upgraded_node_by_node_under_load(bool hasCertificates)
     {
-        using TestAuthority authority = new(_site.PathOf(), "authority");
+        using TestAuthority authority = new(Site.PathOf(), "authority");
         (string certificate, string key) = authority.Issue("node");
-        _site.Shared.AddRange(
+        Site.Shared.AddRange(
             hasCertificates ? [$"Peers:TlsCertificatePath={certificate}", $"Peers:TlsKeyPath={key}", $"Peers:TlsAuthorityPath={authority.Path}"] : []);
         string old = await Versions.BuildLatestAsync();
-        _site.Shared.AddRange(["LocalUploads:FlushInterval=2s", "ShutdownTimeout", "StartTimeout=2m"]);
-        await Task.WhenAll(_site.Seeds.Select(name => StartAsync(name, old)));
+        Site.Shared.AddRange(["LocalUploads:FlushInterval=2s", "ShutdownTimeout", "StartTimeout=2m"]);
+        await Task.WhenAll(Site.Seeds.Select(name => StartAsync(name, old)));
         await StartAsync("api", old);
         await RunAsync("a", $"topic create {KafkaLoad.Topic} --partitions {KafkaLoad.Partitions}");
-        await using KafkaLoad load = new(Servers);
+        await using KafkaLoad load = new(Bootstrap);
         await load.ProgressAsync();
         await RunAsync("a", $"queue create {KafkaLoad.Topic} workers");
         string leader = (await RunAsync("a", "node list --output json")).Json.GetProperty("leader").GetString()!;
-        (string first, string last) = (_site.Seeds.First(name => name != leader), _site.Seeds.Last(name => name != leader));
+        (string first, string last) = (Site.Seeds.First(name => name != leader), Site.Seeds.Last(name => name != leader));
 
         await RestartAsync(first, ServerProcess.Executable, asked: null);
         await CheckAsync(load);
@@ -58,7 +51,7 @@ public sealed class ClusterUpgradeTests(ITestOutputHelper output) : IAsyncDispos
         (await AcceptsOldProofAsync(first)).ShouldBe(!hasCertificates, "The API server is still old.");
         await RestartAsync("api", ServerProcess.Executable, asked: null);
         await Eventually.TrueAsync(async () => !await AcceptsOldProofAsync(first));
-        foreach (string name in _site.Seeds)
+        foreach (string name in Site.Seeds)
         {
             await RunAsync(name, $"node check {name} --wait");
         }
@@ -68,25 +61,11 @@ public sealed class ClusterUpgradeTests(ITestOutputHelper output) : IAsyncDispos
         output.WriteLine($"The group has read {await load.AuditAsync()} acknowledged records.");
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        foreach ((string name, ServerProcess process) in _runs)
-        {
-            await process.DisposeAsync();
-            output.WriteLine($"--- a run of {name}\n{process.Log}");
-        }
-        _site.Dispose();
-    }
-
     private async Task StartAsync(string name, string program)
     {
-        string endpoints = Path.Combine(Directory.CreateDirectory(_site.PathOf(name)).FullName, "endpoints.json");
-        string[] own = name == "api" ? ["Role=Api", $"EndpointsFile={endpoints}"] : [$"KafkaPort={_kafkaPorts[name]}"];
-        ServerProcess process = _site.NodeOf(name, own).LaunchProcess(shell: $"exec '{program}' \"$@\"");
-        _runs.Add((name, _nodes[name] = process));
-        await process.WaitUntilReadyAsync();
-        using HttpClient http = new() { BaseAddress = process.Http };
-        await Eventually.ValueAsync(() => http.GetAsync(new Uri("/health/ready", UriKind.Relative)), answer => answer.StatusCode == HttpStatusCode.OK);
+        string endpoints = Path.Combine(Directory.CreateDirectory(Site.PathOf(name)).FullName, "endpoints.json");
+        string[] own = name == "api" ? ["Role=Api", $"EndpointsFile={endpoints}"] : [$"KafkaPort={KafkaPorts[name]}"];
+        await UntilHealthyAsync(await LaunchAsync(name, program, own));
     }
 
     private async Task RestartAsync(string name, string program, string? asked, bool wipes = false)
@@ -95,10 +74,10 @@ public sealed class ClusterUpgradeTests(ITestOutputHelper output) : IAsyncDispos
         {
             await RunAsync(asked, $"node check {name} --wait{(wipes ? "" : " --restart")}");
         }
-        (await _nodes[name].StopAsync()).ShouldBe(0);
+        (await Servers[name].StopAsync()).ShouldBe(0);
         if (wipes)
         {
-            _site.Wipe(name);
+            Site.Wipe(name);
         }
         await StartAsync(name, program);
     }
@@ -106,7 +85,7 @@ public sealed class ClusterUpgradeTests(ITestOutputHelper output) : IAsyncDispos
     private async Task KillAsync(string name, string program, string asked)
     {
         await RunAsync(asked, $"node check {name} --wait");
-        await _nodes[name].KillAsync();
+        await Servers[name].KillAsync();
         await StartAsync(name, program);
     }
 
@@ -119,16 +98,16 @@ public sealed class ClusterUpgradeTests(ITestOutputHelper output) : IAsyncDispos
             DefaultRequestHeaders = { { ClusterSecret.Header, ClusterSecret.ProofOf(ClusterSite.Secret) } },
         };
         using StringContent garbage = new("no envelope");
-        Uri hello = new($"http://{_site.AddressOf(name)}{NodePort.CallsPath}/hello");
+        Uri hello = new($"http://{Site.AddressOf(name)}{NodePort.CallsPath}/hello");
         return await Record.ExceptionAsync(async () => (await http.PostAsync(hello, garbage)).EnsureSuccessStatusCode()) is null;
     }
 
     // Each server is healthy, changes the metadata, sees the changes of the others, and serves the queue.
     private async Task CheckAsync(KafkaLoad load)
     {
-        foreach (string name in _nodes.Keys)
+        foreach (string name in Servers.Keys)
         {
-            await Eventually.ValueAsync(() => CliRun.RunAsync(_nodes[name].Grpc, "health"), run => run.ExitCode == 0, explain: run => run.Output);
+            await Eventually.ValueAsync(() => CliRun.RunAsync(Servers[name].Grpc, "health"), run => run.ExitCode == 0, explain: run => run.Output);
             await RunAsync(name, $"topic create topic-{++_topics} --partitions 1");
             await RunAsync(name, $"topic alter topic-{Math.Max(1, _topics - 1)} --config max.message.bytes={100_000 + _topics}");
             await RunAsync(name, $"group describe {KafkaLoad.Topic}");
@@ -139,25 +118,17 @@ public sealed class ClusterUpgradeTests(ITestOutputHelper output) : IAsyncDispos
 
     private async Task KillLeaderAfterAcknowledgementAsync()
     {
-        ProducerConfig config = new() { BootstrapServers = Servers, Acks = Acks.Leader };
+        ProducerConfig config = new() { BootstrapServers = Bootstrap, Acks = Acks.Leader };
         using IProducer<Null, string> producer = new ProducerBuilder<Null, string>(config).SetLogHandler(static (_, _) => { }).Build();
         await producer.ProduceAsync("topic-1", new() { Value = "first" });
         string leader = (await RunAsync("a", "partition replicas topic-1 --output json")).Json[0].GetProperty("leader").GetString()!;
 
         await producer.ProduceAsync("topic-1", new() { Value = "last" });
-        await _nodes[leader].KillAsync();
+        await Servers[leader].KillAsync();
 
-        ConsumerConfig reading = new() { BootstrapServers = Servers, GroupId = "reader", EnablePartitionEof = true };
+        ConsumerConfig reading = new() { BootstrapServers = Bootstrap, GroupId = "reader", EnablePartitionEof = true };
         using IConsumer<Null, string> consumer = new ConsumerBuilder<Null, string>(reading).BuildNoting([]);
         consumer.ReadToEnd("topic-1", 1, Offset.Beginning).Select(record => record.Message.Value).ShouldBe(["first", "last"]);
         await StartAsync(leader, ServerProcess.Executable);
-    }
-
-    private async Task<CliRun> RunAsync(string name, string line)
-    {
-        CliRun run = await CliRun.RunAsync(_nodes[name].Grpc, [.. line.Split(' '), "--timeout", "100s"]);
-        output.WriteLine($"{name}: streamctl {line}\n{run.Error}{run.Output}");
-        run.ExitCode.ShouldBe(0, $"{name}: streamctl {line}\n{run.Error}{run.Output}");
-        return run;
     }
 }

@@ -1,17 +1,13 @@
-using System.Net;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Audits;
-using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Releases;
 using StreamHouse.IntegrationTests.Support;
-using StreamHouse.Tests.Clusters;
-using StreamHouse.Tests.Sites;
 
 namespace StreamHouse.IntegrationTests.Clusters;
 
 /// <summary>The settings and the locks of queues while a cluster runs two versions, and afterwards.</summary>
 [Collection(AuditSuite.Name)]
-public sealed class QueueUpgradeTests : IAsyncDisposable
+public sealed class QueueUpgradeTests : UpgradeTest
 {
     private const string Backoff = "streamhouse.retry.backoff.ms";
     private const string Letters = "errors.deadletterqueue.topic.name";
@@ -24,16 +20,13 @@ public sealed class QueueUpgradeTests : IAsyncDisposable
         [Letters] = "",
     };
 
-    private readonly ClusterSite _site = TestSite.Busy.CreateClusterSite(voters: 3);
-    private readonly Dictionary<string, ServerProcess> _nodes = [];
-
     [Fact]
     [Long("It builds the latest release, and restarts real nodes.")]
     public async Task Queues_keep_the_chosen_settings_and_new_ones_have_the_defaults_on_both_versions()
     {
         string old = await Versions.BuildLatestAsync();
-        _site.Shared.AddRange(["ShutdownTimeout", "StartTimeout=2m"]);
-        await Task.WhenAll(_site.Seeds.Select(name => StartAsync(name, old)));
+        Site.Shared.AddRange(["ShutdownTimeout", "StartTimeout=2m"]);
+        await Task.WhenAll(Site.Seeds.Select(name => StartAsync(name, old)));
         await RunAsync("a", "topic create jobs --partitions 6");
         await AskAsync("a", queues => queues.CreateAsync("jobs", "chosen", Chosen, Ct));
         await RunAsync("a", "queue create jobs plain");
@@ -42,7 +35,7 @@ public sealed class QueueUpgradeTests : IAsyncDisposable
 
         await RunAsync("a", "queue create jobs mixed");
         await ScheduleInEachPartitionAsync();
-        foreach (string name in _site.Seeds)
+        foreach (string name in Site.Seeds)
         {
             await ExpectAsync(name, "chosen", Chosen);
             await ExpectAsync(name, "mixed", DefaultsOf("mixed"));
@@ -63,8 +56,8 @@ public sealed class QueueUpgradeTests : IAsyncDisposable
     public async Task Locks_move_between_leaders_of_both_versions()
     {
         string old = await Versions.BuildLatestAsync();
-        _site.Shared.AddRange(["ShutdownTimeout", "StartTimeout=2m"]);
-        await Task.WhenAll(_site.Seeds.Select(name => StartAsync(name, name == "a" ? ServerProcess.Executable : old)));
+        Site.Shared.AddRange(["ShutdownTimeout", "StartTimeout=2m"]);
+        await Task.WhenAll(Site.Seeds.Select(name => StartAsync(name, name == "a" ? ServerProcess.Executable : old)));
         await RunAsync("a", "topic create jobs --partitions 1");
         await RunAsync("a", "queue create jobs locks");
         await RunAsync("a", "produce jobs one two");
@@ -84,21 +77,12 @@ public sealed class QueueUpgradeTests : IAsyncDisposable
             (await AskAsync("a", queues => queues.AcknowledgeAsync("jobs", "locks", [receipt], Ct)))[0].Error.ShouldBeNull();
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        foreach (ServerProcess process in _nodes.Values)
-        {
-            await process.DisposeAsync();
-        }
-        _site.Dispose();
-    }
-
     private static Dictionary<string, string> DefaultsOf(string group) =>
         new() { ["share.isolation.level"] = "read_committed", [Backoff] = "1000", [Letters] = $"{group}.dead-letters" };
 
     private async Task ScheduleInEachPartitionAsync()
     {
-        await using StreamHouseClient client = new(_nodes["a"].Grpc.ToString());
+        await using StreamHouseClient client = new(Servers["a"].Grpc.ToString());
         await using Producer producer = client.CreateProducer();
         byte[] due = System.Text.Encoding.ASCII.GetBytes($"{DateTimeOffset.UtcNow.AddDays(1).ToUnixTimeMilliseconds()}");
         for (int partition = 0; partition < 6; partition++)
@@ -119,14 +103,14 @@ public sealed class QueueUpgradeTests : IAsyncDisposable
 
     private async Task<T> AskAsync<T>(string name, Func<QueueClient, Task<T>> ask)
     {
-        await using StreamHouseClient client = new(_nodes[name].Grpc.ToString());
+        await using StreamHouseClient client = new(Servers[name].Grpc.ToString());
         return await ask(client.Queues);
     }
 
     private async Task LeadAtAsync(string leader)
     {
         await RunAsync("a", $"agent drain {leader} --undo");
-        foreach (string other in _site.Seeds.Where(name => name != leader))
+        foreach (string other in Site.Seeds.Where(name => name != leader))
         {
             await RunAsync("a", $"agent drain {other}");
         }
@@ -135,22 +119,10 @@ public sealed class QueueUpgradeTests : IAsyncDisposable
     private async Task UpgradeAsync(string name)
     {
         await RunAsync(name, $"node check {name} --wait --restart");
-        (await _nodes[name].StopAsync()).ShouldBe(0);
-        await _nodes[name].DisposeAsync();
+        (await Servers[name].StopAsync()).ShouldBe(0);
+        await Servers[name].DisposeAsync();
         await StartAsync(name, ServerProcess.Executable);
     }
 
-    private async Task StartAsync(string name, string program)
-    {
-        ServerProcess process = _nodes[name] = _site.NodeOf(name).LaunchProcess(shell: $"exec '{program}' \"$@\"");
-        await process.WaitUntilReadyAsync();
-        using HttpClient http = new() { BaseAddress = process.Http };
-        await Eventually.ValueAsync(() => http.GetAsync(new Uri("/health/ready", UriKind.Relative)), answer => answer.StatusCode == HttpStatusCode.OK);
-    }
-
-    private async Task RunAsync(string name, string line)
-    {
-        CliRun run = await CliRun.RunAsync(_nodes[name].Grpc, [.. line.Split(' '), "--timeout", "100s"]);
-        run.ExitCode.ShouldBe(0, $"{name}: streamctl {line}\n{run.Error}{run.Output}");
-    }
+    private async Task StartAsync(string name, string program) => await UntilHealthyAsync(await LaunchAsync(name, program));
 }

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using k8s.Models;
 using StreamHouse.IntegrationTests.Guides;
-using StreamHouse.IntegrationTests.Support;
 using static StreamHouse.IntegrationTests.Deploying.DeployFiles;
 
 namespace StreamHouse.IntegrationTests.Deploying;

@@ -33,12 +33,7 @@ internal sealed class MigrationRig(Site site) : IAsyncDisposable
     }
 
     /// <summary>Runs the command, which must succeed.</summary>
-    public async Task<CliRun> MigrateAsync(params string[] options)
-    {
-        CliRun run = await RunAsync(options);
-        run.ExitCode.ShouldBe(0, run.Error);
-        return run;
-    }
+    public async Task<CliRun> MigrateAsync(params string[] options) => (await RunAsync(options)).Exits(0);
 
     /// <summary>Runs the command, which must fail with a message. Returns its exit code.</summary>
     public async Task<int> RefusedAsync(string message, params string[] options)

@@ -64,12 +64,7 @@ public sealed class LoadCommandTests(ITestOutputHelper output) : IAsyncLifetime
         }
     }
 
-    private async Task<CliRun> RunAsync(string line)
-    {
-        CliRun run = await CliRun.RunAsync(_cluster.Grpc, line.Split(' '));
-        run.ExitCode.ShouldBe(0, run.Error);
-        return run;
-    }
+    private Task<CliRun> RunAsync(string line) => CliRun.CheckAsync(_cluster.Grpc, line);
 
     private async Task<JsonElement> GetAsync(string path)
     {

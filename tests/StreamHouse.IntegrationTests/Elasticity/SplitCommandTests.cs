@@ -1,9 +1,8 @@
 using System.Net;
 using System.Text;
 using System.Text.Json;
-using StreamHouse.Cli;
-using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
+using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Regions;
 using StreamHouse.Records.Partitioning;
 using StreamHouse.Tests.Sites;
@@ -153,10 +152,7 @@ public sealed class SplitCommandTests
 
     private static async Task<(int ExitCode, bool HasAsked)> AnswerAsync(Region server, string answer, string line)
     {
-        await using StringWriter error = new();
-        using MemoryStream input = new(Encoding.UTF8.GetBytes($"{answer}\n"));
-        Terminal terminal = new() { Input = input, Output = Stream.Null, Error = error, IsInputInteractive = true, IsErrorInteractive = true };
-        int exitCode = await Streamctl.RunAsync([.. line.Split(' '), "--addr", $"{server.Grpc}"], terminal, Ct);
-        return (exitCode, error.ToString().Contains("Continue?", StringComparison.Ordinal));
+        CliRun run = await CliRun.AnswerAsync(server.Grpc, $"{answer}\n", line.Split(' '));
+        return (run.ExitCode, run.Error.Contains("Continue?", StringComparison.Ordinal));
     }
 }

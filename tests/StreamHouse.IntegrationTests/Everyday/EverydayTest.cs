@@ -1,6 +1,4 @@
 using System.Text;
-using StreamHouse.Cli;
-using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.Tests.Sites;
@@ -40,13 +38,7 @@ public abstract class EverydayTest(EverydayServer server) : IClassFixture<Everyd
     internal Task<CliRun> PipeAsync(byte[] input, params string[] args) => CliRun.RunAsync(Server.Grpc, input, args, Ct);
 
     /// <summary>Runs streamctl on a terminal, and types an answer.</summary>
-    internal async Task<CliRun> AnswerAsync(string answer, params string[] args)
-    {
-        (MemoryStream output, StringWriter error) = (new(), new());
-        Terminal terminal =
-            new() { Input = new MemoryStream(Utf8(answer)), Output = output, Error = error, IsInputInteractive = true, IsErrorInteractive = true };
-        return new CliRun(await Streamctl.RunAsync([.. args, "--addr", $"{Server.Grpc}"], terminal, Ct), output.ToArray(), error.ToString());
-    }
+    internal Task<CliRun> AnswerAsync(string answer, params string[] args) => CliRun.AnswerAsync(Server.Grpc, answer, args);
 
     protected static byte[] Utf8(string text) => Encoding.UTF8.GetBytes(text);
 

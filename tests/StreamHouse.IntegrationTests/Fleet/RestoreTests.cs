@@ -1,7 +1,6 @@
 using Confluent.Kafka;
 using StreamHouse.IntegrationTests.Kafka.Transactions;
 using StreamHouse.IntegrationTests.Objects;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Tests.Sites;
 using StreamHouse.Tests.Support;
 

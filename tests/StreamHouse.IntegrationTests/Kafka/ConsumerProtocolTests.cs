@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text.Json.Nodes;
-using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Audits;
 using StreamHouse.IntegrationTests.Cli;
@@ -119,12 +118,7 @@ public sealed class ConsumerProtocolTests(S3Server s3) : IClassFixture<S3Server>
         await FinishAsync(flood);
     }
 
-    private static async Task<CliRun> StreamctlAsync(Uri server, params string[] arguments)
-    {
-        CliRun run = await CliRun.RunAsync(server, arguments);
-        run.ExitCode.ShouldBe(ExitCode.Success, run.Error);
-        return run;
-    }
+    private static async Task<CliRun> StreamctlAsync(Uri server, params string[] args) => (await CliRun.RunAsync(server, args)).Exits(0);
 
     private static async Task CheckToolsAsync(KafkaServer server)
     {

@@ -1,6 +1,4 @@
-using System.Text;
 using StreamHouse.Client;
-using StreamHouse.IntegrationTests.Audits;
 using StreamHouse.Records;
 
 namespace StreamHouse.IntegrationTests.Kafka;
@@ -56,47 +54,6 @@ internal sealed class DotnetClient(string address) : IInteropClient, IAsyncDispo
         return read;
     }
 
-    /// <summary>Reads the values of all records in a topic, by partition and offset.</summary>
-    public async Task<Dictionary<int, List<string>>> ReadAllAsync(string topic)
-    {
-        await using Consumer consumer = _client.CreateConsumer();
-        (Dictionary<int, List<string>> logs, long missing) = await AssignAllAsync<string>(consumer, topic);
-        using CancellationTokenSource patience = new(TimeSpan.FromMinutes(10));
-        if (missing > 0)
-        {
-            await foreach (ConsumedRecord record in consumer.WithCancellation(patience.Token))
-            {
-                record.Offset.ShouldBe(logs[record.Partition].Count);
-                logs[record.Partition].Add(Encoding.ASCII.GetString(record.Value!.Value.Span));
-                if (--missing == 0)
-                {
-                    break;
-                }
-            }
-        }
-        return logs;
-    }
-
-    /// <summary>Reads the producer identity of every record in a topic, by partition and offset.</summary>
-    public async Task<Dictionary<int, List<AuditIdentity>>> ReadProducersAsync(string topic)
-    {
-        await using Consumer consumer = _client.CreateConsumer();
-        (Dictionary<int, List<AuditIdentity>> logs, long missing) = await AssignAllAsync<AuditIdentity>(consumer, topic);
-        using CancellationTokenSource patience = new(TimeSpan.FromMinutes(10));
-        if (missing > 0)
-        {
-            await foreach (ConsumedBatch batches in consumer.ReadBatchesAsync(patience.Token))
-            {
-                missing -= AddProducers(batches.Encoded.Span, logs[batches.Partition]);
-                if (missing <= 0)
-                {
-                    break;
-                }
-            }
-        }
-        return logs;
-    }
-
     /// <summary>Reads which codecs the batches of partition 0 use.</summary>
     public async Task<IReadOnlySet<string>> CodecsOfAsync(string topic, int records)
     {
@@ -125,20 +82,6 @@ internal sealed class DotnetClient(string address) : IInteropClient, IAsyncDispo
 
     public ValueTask DisposeAsync() => _client.DisposeAsync();
 
-    private static int AddProducers(ReadOnlySpan<byte> batches, List<AuditIdentity> log)
-    {
-        int before = log.Count;
-        foreach (RecordBatchView batch in new RecordBatchWalker(batches))
-        {
-            batch.BaseOffset.ShouldBe(log.Count);
-            for (int i = 0; i < batch.RecordCount; i++)
-            {
-                log.Add(new AuditIdentity(batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence + i));
-            }
-        }
-        return log.Count - before;
-    }
-
     private static List<string> CodecsOf(ReadOnlySpan<byte> batches)
     {
         List<string> codecs = [];
@@ -147,14 +90,6 @@ internal sealed class DotnetClient(string address) : IInteropClient, IAsyncDispo
             codecs.Add(batch.Codec.ToString().ToLowerInvariant());
         }
         return codecs;
-    }
-
-    // Returns an empty list for each partition, and the number of records to read.
-    private async Task<(Dictionary<int, List<T>> Logs, long Records)> AssignAllAsync<T>(Consumer consumer, string topic)
-    {
-        OffsetInfo[] ends = [.. await _client.Admin.ListOffsetsAsync(topic, OffsetSpec.Latest)];
-        consumer.Assign(topic, ConsumerStart.Earliest);
-        return (ends.ToDictionary(end => end.Partition, _ => new List<T>()), ends.Sum(end => end.Offset));
     }
 
     private Consumer Assigned(IReadOnlyDictionary<string, int> topics)

@@ -5,6 +5,7 @@ using StreamHouse.IntegrationTests.Audits;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
+using StreamHouse.Tests.KafkaListening;
 using FetchRequest = StreamHouse.Kafka.Messages.FetchRequest;
 
 namespace StreamHouse.IntegrationTests.Kafka;
@@ -205,12 +206,7 @@ public sealed class HostileClientsTests(ITestOutputHelper output)
     }
 
     private static byte[] Frame<TRequest>(TRequest request, short version)
-        where TRequest : IKafkaMessage<TRequest>
-    {
-        using KafkaBuffer buffer = new();
-        KafkaFrame.WriteRequest(buffer, version, 1, "hostile", request);
-        return buffer.WrittenSpan.ToArray();
-    }
+        where TRequest : IKafkaMessage<TRequest> => RawClient.Frame(request, version, 1, "hostile");
 
     private static long CounterOf(string metrics, string series) => metrics.Split('\n').Where(l => l.StartsWith(series + " ", StringComparison.Ordinal))
         .Select(l => long.Parse(l[(series.Length + 1)..], System.Globalization.CultureInfo.InvariantCulture)).SingleOrDefault();

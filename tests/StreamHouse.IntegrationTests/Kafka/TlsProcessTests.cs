@@ -1,9 +1,9 @@
 using System.Net;
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Services.Starting;
 using StreamHouse.Tests.Sites;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Kafka;
 
@@ -20,7 +20,7 @@ public sealed class TlsProcessTests : FolderTest
     public async Task Real_clients_produce_and_consume_over_TLS_and_trust_only_the_authority_they_know()
     {
         await KafkaTools.RequireAsync();
-        Issue(Authority, Certificate, Key);
+        Issue();
         await using ServerProcess server = await TestSite.Quiet
             .With($"Kafka:TlsCertificatePath={Certificate}", $"Kafka:TlsKeyPath={Key}")
             .StartProcessAsync();
@@ -34,7 +34,7 @@ public sealed class TlsProcessTests : FolderTest
         ToolRun read = await Tool.RunAsync("kcat", [.. trusting, "-C", "-t", "secret", "-p", "0", "-o", "beginning", "-e", "-q"], "");
         read.Output.ShouldBe("by kcat\nby confluent-kafka\n", read.Error);
 
-        Issue(Path.Combine(Folder, "other.pem"), Path.Combine(Folder, "unused.pem"), Path.Combine(Folder, "unused.key"));
+        Issue("other", "unused");
         ToolRun stranger = await Tool.RunAsync(
             "kcat",
             ["-b", server.Kafka, "-X", "security.protocol=ssl", "-X", $"ssl.ca.location={Path.Combine(Folder, "other.pem")}", "-L", "-m", "5"], "");
@@ -48,8 +48,8 @@ public sealed class TlsProcessTests : FolderTest
     public async Task One_listener_speaks_TLS_and_the_other_clear_text_when_only_one_is_named()
     {
         await KafkaTools.RequireAsync();
-        Issue(Authority, Certificate, Key);
-        File.AppendAllText(Certificate, File.ReadAllText(Key));
+        Issue();
+        File.AppendAllText(Certificate, $"\n{File.ReadAllText(Key)}");
         await using EmbeddedServer server = await TestSite.Quiet
             .With("Kafka:Listeners=secure://127.0.0.1:0", "Kafka:TlsListeners=secure", $"Kafka:TlsCertificatePath={Certificate}")
             .StartEmbeddedAsync();
@@ -75,7 +75,7 @@ public sealed class TlsProcessTests : FolderTest
     [InlineData("key has a password", "locked.key")]
     public async Task Certificate_that_cannot_be_used_stops_the_start_and_says_which_setting(string what, string named)
     {
-        Issue(Authority, Certificate, Key);
+        Issue();
         string certificate = Certificate;
         string key = Key;
         switch (what)
@@ -91,7 +91,7 @@ public sealed class TlsProcessTests : FolderTest
                 break;
             case "key of another certificate":
                 key = Path.Combine(Folder, named);
-                Issue(Path.Combine(Folder, "other-ca.pem"), Path.Combine(Folder, "other.pem"), key);
+                Issue("other-ca", "other");
                 break;
             default:
                 key = Path.Combine(Folder, named);
@@ -113,23 +113,10 @@ public sealed class TlsProcessTests : FolderTest
     }
 
     /// <summary>Writes a certificate authority, and a certificate issued by it for the loopback address.</summary>
-    private static void Issue(string authorityPath, string certificatePath, string keyPath)
+    private void Issue(string authorityName = "ca", string name = "server")
     {
-        using var authorityKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        CertificateRequest authorityRequest = new("CN=Test authority", authorityKey, HashAlgorithmName.SHA256);
-        authorityRequest.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
-        authorityRequest.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, true));
-        using X509Certificate2 authority = authorityRequest.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        CertificateRequest request = new("CN=127.0.0.1", key, HashAlgorithmName.SHA256);
-        SubjectAlternativeNameBuilder names = new();
-        names.AddIpAddress(IPAddress.Loopback);
-        names.AddDnsName("localhost");
-        request.CertificateExtensions.Add(names.Build());
-        using X509Certificate2 certificate = request.Create(authority, DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1), [1, 2, 3, 4]);
-        File.WriteAllText(authorityPath, authority.ExportCertificatePem());
-        File.WriteAllText(certificatePath, certificate.ExportCertificatePem() + "\n");
-        File.WriteAllText(keyPath, key.ExportPkcs8PrivateKeyPem());
+        using TestAuthority authority = new(Folder, authorityName) { Address = IPAddress.Loopback, Hosts = { "localhost" } };
+        authority.Issue(name);
     }
 
     private const string Python = """

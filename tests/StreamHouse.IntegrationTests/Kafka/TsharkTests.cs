@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
+using StreamHouse.Tests.KafkaListening;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Kafka;
@@ -72,12 +73,7 @@ public sealed class TsharkTests : IDisposable
         5);
 
     private static byte[] Frame<TRequest>(TRequest request, short version, int correlationId = 2)
-        where TRequest : IKafkaMessage<TRequest>
-    {
-        using KafkaBuffer buffer = new();
-        KafkaFrame.WriteRequest(buffer, version, correlationId, "test", request);
-        return buffer.WrittenSpan.ToArray();
-    }
+        where TRequest : IKafkaMessage<TRequest> => RawClient.Frame(request, version, correlationId, "test");
 
     private static byte[] Answer<TResponse>(TResponse response, short version, int correlationId = 2)
         where TResponse : IKafkaMessage<TResponse>

@@ -4,7 +4,6 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using StreamHouse.Broker.Mirroring.Links;
 using StreamHouse.Client;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Links;
 using StreamHouse.Links.Logins;
 using StreamHouse.Links.Settings;

@@ -4,7 +4,6 @@ using StreamHouse.Broker.Mirroring.Links;
 using StreamHouse.Client;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Mirrors;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Links;
 using StreamHouse.Links.Settings;
 using StreamHouse.Tests.Support;

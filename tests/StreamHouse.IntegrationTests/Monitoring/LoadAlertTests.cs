@@ -1,5 +1,4 @@
 using StreamHouse.IntegrationTests.Http;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Tests.Metrics;
 using StreamHouse.Tests.Sites;
 

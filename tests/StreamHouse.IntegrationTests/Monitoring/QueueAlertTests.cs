@@ -1,6 +1,5 @@
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Http;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Tests.Metrics;
 using StreamHouse.Tests.Sites;
 

@@ -1,6 +1,5 @@
 using StreamHouse.IntegrationTests.Deploying;
 using StreamHouse.IntegrationTests.Http;
-using StreamHouse.IntegrationTests.Support;
 using StreamHouse.Tests.Clusters;
 using StreamHouse.Tests.Sites;
 

@@ -5,6 +5,7 @@ using StreamHouse.Storage.Backups;
 using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Objects;
 using StreamHouse.Testing;
+using StreamHouse.Tests.Engine;
 
 namespace StreamHouse.IntegrationTests.Recovery;
 
@@ -26,7 +27,7 @@ public sealed class PausedBackupTests
         Vault found = await Vault.OpenAsync(folder, ct);
         CheckpointName name = (await (isNew ? CheckpointFiles.Of(source, found.ClusterId) : found.Files).ListAsync(ct))[^1];
         TestClock clock = new();
-        Vault vault = new(new PausingStore(folder, found.Files.IndexKey($"{name}"), PauseAsync), found.ClusterId);
+        Vault vault = new(Pausing(folder, found.Files.IndexKey($"{name}"), PauseAsync), found.ClusterId);
         BackupRun run = new(source, vault, _ => Task.CompletedTask, new RecoveryContext(clock, new SystemRandomSource()));
 
         Exception? failure = await Record.ExceptionAsync(() => run.RunAsync(name, ct));
@@ -56,7 +57,7 @@ public sealed class PausedBackupTests
         Vault found = await Vault.OpenAsync(folder, ct);
         CheckpointName name = (await CheckpointFiles.Of(source, found.ClusterId).ListAsync(ct))[^1];
         string? newest = null;
-        Vault vault = new(new PausingStore(folder, found.Files.PartKey($"{name}", 0), OvertakeAsync), found.ClusterId);
+        Vault vault = new(Pausing(folder, found.Files.PartKey($"{name}", 0), OvertakeAsync), found.ClusterId);
 
         await new BackupRun(source, vault, _ => Task.CompletedTask, new RecoveryContext(new TestClock(), new SystemRandomSource())).RunAsync(name, ct);
 
@@ -65,25 +66,6 @@ public sealed class PausedBackupTests
         async Task OvertakeAsync() => newest = await rig.TimeOfAsync($"backup create --to {rig.Vault}");
     }
 
-    private sealed class PausingStore(IObjectStore below, string pausedKey, Func<Task> pause) : IObjectStore
-    {
-        public string Location => below.Location;
-
-        // The request is already on its way, so its token cannot stop it.
-        public async Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct)
-        {
-            await (key == pausedKey ? pause() : Task.CompletedTask);
-            await below.PutAsync(key, content, CancellationToken.None);
-        }
-
-        public Task<int> ReadAsync(string key, long position, Memory<byte> destination, CancellationToken ct) =>
-            below.ReadAsync(key, position, destination, ct);
-
-        public Task<IReadOnlyList<StoredObject>> ListAsync(string prefix, string? after, int limit, CancellationToken ct) =>
-            below.ListAsync(prefix, after, limit, ct);
-
-        public Task DeleteAsync(string key, CancellationToken ct) => below.DeleteAsync(key, ct);
-
-        public Task CheckAsync(CancellationToken ct) => below.CheckAsync(ct);
-    }
+    private static FaultyObjectStore Pausing(IObjectStore below, string pausedKey, Func<Task> pause) =>
+        new(below) { InFlight = key => key == pausedKey ? pause() : Task.CompletedTask };
 }

@@ -46,15 +46,8 @@ internal sealed class RecoveryRig(int voters = 1) : IAsyncDisposable
         Variables["STREAMHOUSE_ADDR"] = (await Servers.StartAsync(name, settings)).Endpoints.Grpc;
 
     /// <summary>Runs a line of streamctl, and checks its exit code and what it prints.</summary>
-    public async Task<CliRun> RunAsync(string line, int exitCode = 0, params string[] phrases)
-    {
-        CliRun run = await CliRun.RunWithAsync(Variables.GetValueOrDefault, [], line.Split(' '), TestContext.Current.CancellationToken);
-        string all = $"{run.Output}{run.Error}";
-        TestContext.Current.TestOutputHelper?.WriteLine($"$ {line}\n{all}");
-        run.ExitCode.ShouldBe(exitCode, $"{line}: {all}");
-        phrases.Where(phrase => !all.Contains(phrase, StringComparison.Ordinal)).ShouldBeEmpty($"{line}: {all}");
-        return run;
-    }
+    public async Task<CliRun> RunAsync(string line, int exitCode = 0, params string[] phrases) =>
+        (await CliRun.RunWithAsync(Variables.GetValueOrDefault, [], line.Split(' '), Ct)).Exits(exitCode, phrases);
 
     /// <summary>Runs a command that makes a checkpoint, and returns its time.</summary>
     public async Task<string> TimeOfAsync(string line = "checkpoint create") => (await RunAsync($"{line} -o json")).Json.GetProperty("takenAt").GetString()!;

@@ -4,9 +4,9 @@ using System.Text.Json;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.Kafka;
-using StreamHouse.Records;
 using StreamHouse.Tests.KafkaListening;
 using StreamHouse.Tests.Sites;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Regions;
 
@@ -53,15 +53,7 @@ internal sealed class Region(string name, TestSite site) : IAsyncDisposable
     }
 
     /// <summary>Runs a line of streamctl, and checks its exit code and what it prints.</summary>
-    public async Task<CliRun> RunAsync(string line, int exitCode = 0, params string[] phrases)
-    {
-        CliRun run = await CliRun.RunAsync(_server!.Grpc, line.Split(' '));
-        string all = $"{run.Output}{run.Error}";
-        TestContext.Current.TestOutputHelper?.WriteLine($"{name}$ {line}\n{all}");
-        run.ExitCode.ShouldBe(exitCode, $"{line}: {all}");
-        phrases.Where(phrase => !all.Contains(phrase, StringComparison.Ordinal)).ShouldBeEmpty($"{line}: {all}");
-        return run;
-    }
+    public Task<CliRun> RunAsync(string line, int exitCode = 0, params string[] phrases) => CliRun.CheckAsync(_server!.Grpc, line, exitCode, phrases);
 
     /// <summary>Sends a request of the form <c>METHOD PATH [BODY]</c>, checks its status, and returns its JSON.</summary>
     public async Task<JsonElement> SendAsync(string request, HttpStatusCode status = HttpStatusCode.OK, string? origin = null)
@@ -118,13 +110,6 @@ internal sealed class Region(string name, TestSite site) : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private static byte[] BatchOf(string? key, string? value, string? header)
-    {
-        using RecordBatchBuilder batch = new();
-        RecordHeader[] headers = header is null ? [] : [new(header, new byte[1])];
-        batch.Add(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), BytesOf(key), BytesOf(value), headers);
-        return batch.Build(new RecordBatchOptions()).ToArray();
-
-        static OptionalBytes BytesOf(string? text) => text is null ? default(OptionalBytes) : Encoding.UTF8.GetBytes(text);
-    }
+    private static byte[] BatchOf(string? key, string? value, string? header) => TestBatch.Of(
+        [new(TestBatch.Utf8(value), key, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), header is null ? [] : [new(header, new byte[1])])]);
 }

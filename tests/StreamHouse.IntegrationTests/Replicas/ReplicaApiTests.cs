@@ -2,8 +2,6 @@ using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using StreamHouse.Cli;
-using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
 using StreamHouse.IntegrationTests.Cli;
 using StreamHouse.IntegrationTests.Http;
@@ -212,15 +210,9 @@ public sealed class ReplicaApiTests(ReplicaCluster cluster) : IClassFixture<Repl
 
     private async Task<int> AnswerAsync(string answer, string question, string line)
     {
-        using MemoryStream input = new(Encoding.UTF8.GetBytes($"{answer}\n"));
-        await using StringWriter error = new();
-        int exitCode = await Streamctl.RunAsync(
-            [.. line.Split(' '), "--addr", cluster["a"].Grpc, "--timeout", "60s"],
-            new Terminal { Input = input, Output = Stream.Null, Error = error, IsInputInteractive = true, IsErrorInteractive = true },
-            TestContext.Current.CancellationToken);
-        TestContext.Current.TestOutputHelper?.WriteLine(error.ToString());
-        error.ToString().ShouldContain(question);
-        return exitCode;
+        CliRun run = await CliRun.AnswerAsync(new Uri(cluster["a"].Grpc), $"{answer}\n", [.. line.Split(' '), "--timeout", "60s"]);
+        run.Error.ShouldContain(question, customMessage: run.Error);
+        return run.ExitCode;
     }
 
     private async Task<JsonNode> SendAsync(string request, int expected = 200)

@@ -74,13 +74,7 @@ public sealed class ReplicaCluster : IAsyncLifetime
     }
 
     /// <summary>Runs streamctl, and checks its exit code.</summary>
-    internal async Task<CliRun> RunAsync(string line, int exitCode = 0)
-    {
-        CliRun run = await CliRun.RunAsync(new Uri(this["a"].Grpc), [.. line.Split(' '), "--timeout", "60s"]);
-        TestContext.Current.TestOutputHelper?.WriteLine($"streamctl {line}\n{run.Error}{run.Output}");
-        run.ExitCode.ShouldBe(exitCode, run.Error);
-        return run;
-    }
+    internal Task<CliRun> RunAsync(string line, int exitCode = 0) => CliRun.CheckAsync(new Uri(this["a"].Grpc), $"{line} --timeout 60s", exitCode);
 
     public async ValueTask DisposeAsync()
     {

@@ -81,12 +81,7 @@ public sealed class StreamctlSecurityTests : IAsyncLifetime
         (await RunAsync("acl list erin -o json")).Json.GetArrayLength().ShouldBe(0);
     }
 
-    private async Task<CliRun> RunAsync(string line, string input = "")
-    {
-        CliRun run = await TryAsync(line, input);
-        run.ExitCode.ShouldBe(0, $"{line}: {run.Error}");
-        return run;
-    }
+    private async Task<CliRun> RunAsync(string line, string input = "") => (await TryAsync(line, input)).Exits(0);
 
     private async Task<string> FailAsync(string line, int? exitCode = null, string input = "")
     {

@@ -3,6 +3,7 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using StreamHouse.Records;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Server;
 
@@ -42,15 +43,7 @@ internal static class GrpcCalls
         Request = new ProduceRequest { Topic = topic, Partition = partition, Acks = acks, Batch = Google.Protobuf.ByteString.CopyFrom(batch) },
     };
 
-    public static byte[] BatchOf(params string[] values)
-    {
-        using RecordBatchBuilder builder = new();
-        foreach (string value in values)
-        {
-            builder.Add(Began, OptionalBytes.Null, Encoding.UTF8.GetBytes(value));
-        }
-        return builder.Build(RecordBatchOptions.Default).ToArray();
-    }
+    public static byte[] BatchOf(params string[] values) => TestBatch.Of(values.Select(v => new TestRecord(TestBatch.Utf8(v), TimestampMs: Began)));
 
     public static async Task<List<(long Offset, string Value)>> FetchAsync(this GrpcChannel channel, string topic, int partition, long offset, int maxWaitMs = 0)
     {

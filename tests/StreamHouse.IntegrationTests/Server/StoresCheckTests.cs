@@ -98,11 +98,8 @@ public sealed class StoresCheckTests(S3Server s3) : FolderTest, IClassFixture<S3
 
     private static async Task FillAsync(IRunningServer server)
     {
-        foreach (string command in (string[])["topic create t --partitions 1 --durability object", "produce t record"])
-        {
-            CliRun run = await CliRun.RunAsync(server.Grpc, [.. command.Split(' '), "--timeout", "1m"]);
-            run.ExitCode.ShouldBe(0, run.Error);
-        }
+        await CliRun.CheckAsync(server.Grpc, "topic create t --partitions 1 --durability object --timeout 1m");
+        await CliRun.CheckAsync(server.Grpc, "produce t record --timeout 1m");
     }
 
     private static async Task<Report> CheckAsync(Dictionary<string, string> environment, params string[] arguments)

@@ -3,16 +3,12 @@ using StreamHouse.Raft.Hosting.Logs;
 
 namespace StreamHouse.Raft.Tests.Hosting;
 
-public sealed class FileLogTests : IDisposable
+public sealed class FileLogTests : FolderTest
 {
     private const int FileBytes = 32 << 10;
     private const int Slot = FrameHeader.AlignmentBytes;
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("raft-log-").FullName;
-
-    private string[] Files => [.. Directory.GetFiles(_folder, "*.log").Order(StringComparer.Ordinal)];
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    private string[] Files => [.. Directory.GetFiles(Folder, "*.log").Order(StringComparer.Ordinal)];
 
     [Fact]
     public void Random_writes_of_many_groups_survive_restarts()
@@ -21,7 +17,7 @@ public sealed class FileLogTests : IDisposable
         Dictionary<long, (long Snapshot, List<long> Terms, long Vote)> model = [];
         for (int run = 0; run < 8; run++)
         {
-            using FileLog log = new(_folder, FileBytes);
+            using FileLog log = new(Folder, FileBytes);
             log.Recover().OrderBy(g => g.Id)
                 .Select(g => $"{g.Id} {g.Snapshot.Index} {string.Join(',', g.Entries.Select(e => e.Term))} {g.State.Detail}")
                 .ShouldBe(model.OrderBy(g => g.Key).Select(g => $"{g.Key} {g.Value.Snapshot} {string.Join(',', g.Value.Terms)} {g.Value.Vote}"));
@@ -59,7 +55,7 @@ public sealed class FileLogTests : IDisposable
     public void An_erasure_leaves_no_dropped_entry_in_any_file_and_keeps_the_others()
     {
         byte[] secret = [.. "secret"u8, .. new byte[FileBytes / 4]];
-        using (FileLog log = new(_folder, FileBytes) { Erasure = new(TimeSpan.Zero, TimeProvider.System) })
+        using (FileLog log = new(Folder, FileBytes) { Erasure = new(TimeSpan.Zero, TimeProvider.System) })
         {
             log.Recover();
             log.Write([new(1, LogRecordKind.Snapshot, 1, 0, 0, default), new(2, LogRecordKind.Snapshot, 1, 0, 0, default)]);
@@ -72,8 +68,8 @@ public sealed class FileLogTests : IDisposable
             Enumerable.Range(0, 20).Select(_ => log.Tidy()).ShouldContain(false);
         }
 
-        Directory.GetFiles(_folder).Where(file => File.ReadAllBytes(file).AsSpan().IndexOf("secret"u8) >= 0).ShouldBeEmpty();
-        using FileLog again = new(_folder, FileBytes);
+        Directory.GetFiles(Folder).Where(file => File.ReadAllBytes(file).AsSpan().IndexOf("secret"u8) >= 0).ShouldBeEmpty();
+        using FileLog again = new(Folder, FileBytes);
         again.Recover().OrderBy(group => group.Id).Select(group => group.Entries.Count).ShouldBe([0, 20]);
     }
 
@@ -88,7 +84,7 @@ public sealed class FileLogTests : IDisposable
             random.NextBytes(data);
             return GroupRecords.Of(1, Raft.Entry.Create(i + 1, 7 + i, i == 4 ? EntryKind.Membership : EntryKind.Command, data));
         })];
-        using (FileLog log = new(_folder, FileBytes) { HasVerifiedEntries = true })
+        using (FileLog log = new(Folder, FileBytes) { HasVerifiedEntries = true })
         {
             log.Recover();
             log.Write([Image(1) with { Payload = new byte[5000] }, .. records]);
@@ -102,7 +98,7 @@ public sealed class FileLogTests : IDisposable
     {
         byte[] data = new byte[3000];
         LogRecord record = GroupRecords.Of(1, Raft.Entry.Create(1, 1, EntryKind.Command, data));
-        using (FileLog log = new(_folder, FileBytes) { HasVerifiedEntries = true })
+        using (FileLog log = new(Folder, FileBytes) { HasVerifiedEntries = true })
         {
             log.Recover();
             data[1500] ^= 1;
@@ -118,7 +114,7 @@ public sealed class FileLogTests : IDisposable
     public void Old_entry_that_changes_in_memory_and_is_copied_forward_does_no_harm_after_its_group_is_removed(bool hasVerifiedEntries)
     {
         byte[] data = new byte[3000];
-        using (FileLog log = new(_folder, FileBytes) { HasVerifiedEntries = hasVerifiedEntries })
+        using (FileLog log = new(Folder, FileBytes) { HasVerifiedEntries = hasVerifiedEntries })
         {
             log.Recover();
             log.Write([Image(1), GroupRecords.Of(1, Raft.Entry.Create(1, 1, EntryKind.Command, data))]);
@@ -165,7 +161,7 @@ public sealed class FileLogTests : IDisposable
             bytes.AsSpan(6 * Slot).Clear();
         });
 
-        using (FileLog log = new(_folder, FileBytes))
+        using (FileLog log = new(Folder, FileBytes))
         {
             log.Recover().Single().Entries.Count.ShouldBe(1);
             log.Write([Entry(2, 10)]);
@@ -230,8 +226,8 @@ public sealed class FileLogTests : IDisposable
     public void Crash_while_a_new_file_is_started_loses_nothing()
     {
         WriteEntries(2, payloadBytes: 3);
-        LogFile.Create(_folder, 2, FileBytes).Dispose();
-        File.WriteAllText(Path.Combine(_folder, LogFile.UnfinishedName), "half");
+        LogFile.Create(Folder, 2, FileBytes).Dispose();
+        File.WriteAllText(Path.Combine(Folder, LogFile.UnfinishedName), "half");
 
         Recover().Entries.Count.ShouldBe(2);
         Files.Length.ShouldBe(1);
@@ -243,7 +239,7 @@ public sealed class FileLogTests : IDisposable
     {
         WriteEntries(2, payloadBytes: 3);
         var first = ScannedFile.Read(Files[0], 1, _ => { });
-        LogFile.Create(_folder, 2, FileBytes).Dispose();
+        LogFile.Create(Folder, 2, FileBytes).Dispose();
         using (var file = LogFile.Open(Files[0], first.Salt, first.End))
         {
             file.MarkContinued();
@@ -269,7 +265,7 @@ public sealed class FileLogTests : IDisposable
             }
         }
 
-        using FileLog again = new(_folder, FileBytes);
+        using FileLog again = new(Folder, FileBytes);
         StoredGroup slow = again.Recover().Single(g => g.Id == 2);
         (slow.Entries.Single().Payload.Length, slow.State.Term, slow.State.Detail).ShouldBe((9, 5, 3));
     }
@@ -334,9 +330,9 @@ public sealed class FileLogTests : IDisposable
         using (FileLog log = Open())
         {
             log.Write([new(1, LogRecordKind.Compaction, 1, 6, 0, default), Entry(7, FileBytes)]);
-            Directory.GetFiles(_folder, "*.spare").Length.ShouldBe(1);
+            Directory.GetFiles(Folder, "*.spare").Length.ShouldBe(1);
             log.Write([Entry(8, 3)]);
-            Directory.GetFiles(_folder, "*.spare").ShouldBeEmpty();
+            Directory.GetFiles(Folder, "*.spare").ShouldBeEmpty();
         }
 
         FrameHeader.ReadAt(File.ReadAllBytes(Files[^1]), 4 * Slot).ShouldNotBeNull();
@@ -358,7 +354,7 @@ public sealed class FileLogTests : IDisposable
     public void Folder_takes_one_log_at_a_time()
     {
         using FileLog first = Open();
-        using FileLog second = new(_folder);
+        using FileLog second = new(Folder);
 
         Should.Throw<IOException>(second.Recover).Message.ShouldContain("cannot be locked");
     }
@@ -368,9 +364,9 @@ public sealed class FileLogTests : IDisposable
     {
         using FileLog log = Open();
         log.Write([Image(1), Entry(1, FileBytes)]);
-        Directory.CreateDirectory(Path.Combine(_folder, LogFile.UnfinishedName));
+        Directory.CreateDirectory(Path.Combine(Folder, LogFile.UnfinishedName));
         Should.Throw<UnauthorizedAccessException>(() => log.Write([Entry(2, 1)]));
-        Directory.Delete(Path.Combine(_folder, LogFile.UnfinishedName));
+        Directory.Delete(Path.Combine(Folder, LogFile.UnfinishedName));
 
         Should.Throw<InvalidOperationException>(() => log.Write([Entry(2, 1)]));
     }
@@ -389,14 +385,14 @@ public sealed class FileLogTests : IDisposable
 
     private FileLog Open()
     {
-        FileLog log = new(_folder, FileBytes);
+        FileLog log = new(Folder, FileBytes);
         log.Recover();
         return log;
     }
 
     private StoredGroup Recover()
     {
-        using FileLog log = new(_folder, FileBytes);
+        using FileLog log = new(Folder, FileBytes);
         return log.Recover().Single();
     }
 

@@ -3,16 +3,12 @@ using StreamHouse.Raft.Hosting.Logs;
 namespace StreamHouse.Raft.Tests.Hosting;
 
 /// <summary>The zeros ahead of small frames. Each file starts with other bytes behind its frames, so that the zeros show.</summary>
-public sealed class PreparedBlockTests : IDisposable
+public sealed class PreparedBlockTests : FolderTest
 {
     private const int Slot = FrameHeader.AlignmentBytes;
     private const byte Unwritten = 0xAA;
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("raft-log-").FullName;
-
-    private string Path => LogFile.PathOf(_folder, 1);
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    private string Path => LogFile.PathOf(Folder, 1);
 
     [Theory]
     [InlineData(100, 1 << 20, (2 * Slot) + LogFile.PreparedBytes)]
@@ -31,7 +27,7 @@ public sealed class PreparedBlockTests : IDisposable
     [Fact]
     public void File_that_is_used_again_needs_no_zeros()
     {
-        string spare = System.IO.Path.Combine(_folder, "old.spare");
+        string spare = System.IO.Path.Combine(Folder, "old.spare");
         File.WriteAllBytes(spare, new byte[1 << 20]);
         using LogFile file = Create(1 << 20, spare);
 
@@ -47,7 +43,7 @@ public sealed class PreparedBlockTests : IDisposable
         List<int> written = [];
         for (int run = 0; run < 4; run++)
         {
-            using FileLog log = new(_folder, 1 << 20);
+            using FileLog log = new(Folder, 1 << 20);
             log.Recover().OrderBy(group => group.Id).Select(group => group.Snapshot.Payload.Span.Count((byte)1)).ShouldBe(written);
             for (int write = 0; write < 25; write++)
             {
@@ -61,7 +57,7 @@ public sealed class PreparedBlockTests : IDisposable
 
     private LogFile Create(int bytes, string? spare)
     {
-        var file = LogFile.Create(_folder, 1, bytes, spare);
+        var file = LogFile.Create(Folder, 1, bytes, spare);
         using var handle = File.OpenHandle(Path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
         RandomAccess.Write(handle, Enumerable.Repeat(Unwritten, bytes - Slot).ToArray(), Slot);
         return file;

@@ -7,12 +7,8 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.Raft.Tests.Sample;
 
 [Full]
-public sealed partial class StoreProgramTests : IDisposable
+public sealed partial class StoreProgramTests : FolderTest
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("raft-store-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
-
     /// <summary>Runs the commands as they are, but on free ports. The build of the tests stands in for the README's.</summary>
     [Fact]
     public async Task Commands_of_the_readme_work()
@@ -28,7 +24,7 @@ public sealed partial class StoreProgramTests : IDisposable
             dotnet() { [ "$1 $2 $3" = "build samples/ReplicatedStore --output" ] && mkdir -p "$(dirname "$4")" && ln -s "{{built}}" "$4"; }
             {{HttpPort().Replace(commands, port => $"{http[0].Port - 1 + (port.Value[^1] - '0')}")}}
             """;
-        ProcessStartInfo start = new("bash", ["-c", script]) { WorkingDirectory = _folder };
+        ProcessStartInfo start = new("bash", ["-c", script]) { WorkingDirectory = Folder };
         start.Environment["STORE_HTTP"] = string.Join<IPEndPoint>(',', http);
         start.Environment["STORE_RAFT"] = string.Join<IPEndPoint>(',', FreePorts.TakeConsecutive(3));
         using StoreProcess shell = new(start);
@@ -42,7 +38,7 @@ public sealed partial class StoreProgramTests : IDisposable
     {
         RequiredTools.Require("strace");
         IPEndPoint address = FreePorts.Take();
-        string[] arguments = StoreProcess.Arguments(1, _folder, [FreePorts.Take()], [address]);
+        string[] arguments = StoreProcess.Arguments(1, Folder, [FreePorts.Take()], [address]);
         string[] failing = ["-f", "--seccomp-bpf", "-o", "/dev/null", "-e", "trace=fdatasync", "-e", "inject=fdatasync:error=EIO:when=12"];
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new($"http://{address}/keys/") };
         int acknowledged = 0;

@@ -4,6 +4,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
 using StreamHouse.Tests.Security;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Browsing;
 
@@ -49,12 +50,7 @@ public sealed class BrowsingRig : IAsyncLifetime
     /// <summary>Appends one batch.</summary>
     public async Task AppendAsync(string topic, int partition, IEnumerable<TestRecord> records, CompressionCodec codec = CompressionCodec.None)
     {
-        using RecordBatchBuilder builder = new();
-        foreach (TestRecord record in records)
-        {
-            builder.Add(record.TimestampMs, record.Key is null ? null : Utf8(record.Key), record.Value, record.Headers);
-        }
-        byte[] batch = builder.Build(new RecordBatchOptions { Codec = codec }).ToArray();
+        byte[] batch = TestBatch.Of(records, new() { Codec = codec });
         Contracts.Partitions.AppendResult result = await Server.Engine.Append(Server.Engine.Broker.Topics.Find(topic)!, batch, partition);
         result.Error.ShouldBe(BrokerErrorCode.None, result.Message);
     }
@@ -67,9 +63,6 @@ public sealed class BrowsingRig : IAsyncLifetime
     public Task<List<BrowsedRecord>> AllAsync(string topic, ValueDecoding decoding = ValueDecoding.Automatic) =>
         FindAsync(new RecordQuery(topic) { Order = RecordOrder.Oldest, Decoding = decoding });
 }
-
-/// <summary>A record to append.</summary>
-public sealed record TestRecord(byte[]? Value, string? Key = null, long TimestampMs = 1000, params RecordHeader[] Headers);
 
 [CollectionDefinition]
 public sealed class BrowsingTests : ICollectionFixture<BrowsingRig>;

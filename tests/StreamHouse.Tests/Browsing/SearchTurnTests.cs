@@ -48,13 +48,5 @@ public sealed class SearchTurnTests
         }
     }
 
-    private static byte[] Batch()
-    {
-        using RecordBatchBuilder builder = new();
-        for (int i = 0; i < 4; i++)
-        {
-            builder.Add(1000, default, new byte[1 << 20]);
-        }
-        return builder.Build(new RecordBatchOptions { Codec = CompressionCodec.Zstd }).ToArray();
-    }
+    private static byte[] Batch() => TestBatch.Of(Enumerable.Repeat(new TestRecord(new byte[1 << 20]), 4), new() { Codec = CompressionCodec.Zstd });
 }

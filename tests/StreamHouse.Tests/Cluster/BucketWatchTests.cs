@@ -12,7 +12,7 @@ public sealed class BucketWatchTests
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(4);
 
     private readonly ManualTimeProvider _time = new();
-    private readonly MemoryObjectStore _objects = new();
+    private readonly HookedObjectStore _objects = new();
     private readonly StoreHealth _health;
     private readonly WatchedReads _reads;
     private readonly BucketWatch _watch;

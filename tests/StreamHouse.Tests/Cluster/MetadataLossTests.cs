@@ -39,7 +39,7 @@ public sealed class MetadataLossTests : IAsyncLifetime, IWitnessCalls, ILeasedPa
         await cluster.ReadAsync();
         AbsentServers absent = new(Mine.SessionTimeToLive, _time);
         StoreHealth health = new("The object store", "uploads", _time, NullLogger.Instance);
-        BucketWatch bucket = new(health, new WatchedReads(new MemoryObjectStore(), _time), "marker", write: null, _time);
+        BucketWatch bucket = new(health, new WatchedReads(new HookedObjectStore(), _time), "marker", write: null, _time);
         _otherMetadata = FaultyMetadata.Over(_store);
         _witness = new Witness(
             (IMetadataStore)(object)_otherMetadata, _otherSession, cluster, bucket, findAgentFault: null, absent, Others, _time, NullLogger.Instance);

@@ -18,7 +18,7 @@ using StreamHouse.Services.Routing;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
 using StreamHouse.Tests.Http;
-using StreamHouse.Tests.Kafka.Handlers;
+using StreamHouse.Tests.KafkaListening;
 using StreamHouse.Tests.Rpc;
 using StreamHouse.Tests.Security;
 using StreamHouse.Tests.Support;
@@ -99,7 +99,7 @@ public sealed class NewTopicTests : IAsyncLifetime
             new FrontEndMetrics(metrics.Meter), new BackgroundLoops(metrics.BackgroundLoopFailed, PacedClock.Instance, NullLogger.Instance),
             PacedClock.Instance, new KafkaOptions { AutoCreateTopics = true },
             [new KafkaEndpoint("internal", new IPEndPoint(IPAddress.Loopback, 0), null, null)], NullLoggerFactory.Instance);
-        using KafkaTestClient client = new(listener.Start()[0].Endpoint);
+        using RawClient client = RawClient.Connect(listener.Start()[0].Endpoint, "test");
         TopicDescription topic = new(new TopicId(Guid.NewGuid()), "t", 1, Contracts.Topics.Durability.Object, TopicConfig.Default, DateTimeOffset.UnixEpoch);
         _second.Metadata.AfterChanges = () =>
         {

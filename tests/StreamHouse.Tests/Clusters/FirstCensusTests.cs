@@ -1,8 +1,5 @@
-using StreamHouse.Broker.Segments;
-using StreamHouse.Raft.Hosting.Logs;
 using StreamHouse.Replication.Copies;
 using StreamHouse.Replication.Ports;
-using StreamHouse.Storage.Metadata;
 
 namespace StreamHouse.Tests.Clusters;
 
@@ -19,7 +16,7 @@ public sealed class FirstCensusTests
         nodes.Site.Shared.Add("Cluster:Tick=200ms");
         Census census = new();
         await Task.WhenAll(nodes.Site.Seeds.Select(
-            name => nodes.StartAsync(name, (options, ports) => new(options, ports with { Folder = new HeldFolder(ports.Folder!, census) }))));
+            name => nodes.StartAsync(name, (options, ports) => new(options, ports with { Folder = census.Hold(ports.Folder!) }))));
         await nodes.AwaitEqualTablesAsync();
         string leader = await nodes.FindLeaderAsync();
         string survivor = nodes.Site.Seeds.First(name => name != leader);
@@ -45,54 +42,16 @@ public sealed class FirstCensusTests
         public TaskCompletionSource Began { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public TaskCompletionSource MayEnd { get; } = new();
-    }
 
-    private sealed class HeldFolder(INodeFolder inner, Census census) : INodeFolder
-    {
-        public string Path => inner.Path;
+        public HookedFolder Hold(INodeFolder folder) => new(folder) { BeforeRead = work => Wait(folder.Path, work) };
 
-        public IObjectStore Objects => inner.Objects;
-
-        public long FreeBytes => inner.FreeBytes;
-
-        public bool HasMetadata => inner.HasMetadata;
-
-        public bool HasLog => inner.HasLog;
-
-        public byte[]? ReadRecord() => inner.ReadRecord();
-
-        public void WriteRecord(ReadOnlySpan<byte> record) => inner.WriteRecord(record);
-
-        public IRaftLog OpenLog() => inner.OpenLog();
-
-        public IMetadataFile OpenMetadata() => new HeldFile(inner.OpenMetadata(), Path, census);
-
-        public void SetAside(bool withMetadata) => inner.SetAside(withMetadata);
-    }
-
-    /// <summary>Like the real file, it reads on the caller's thread.</summary>
-    private sealed class HeldFile(IMetadataFile file, string path, Census census) : IMetadataFile
-    {
-        public SqlSession Writer => file.Writer;
-
-        public void WriteDurably(Action<SqlSession> work) => file.WriteDurably(work);
-
-        public Task<T> ReadAsync<T>(Func<SqlSession, T> work, CancellationToken ct)
+        private void Wait(string path, Delegate work)
         {
-            if (census.FreePath is { } free && free != path && work.Method.DeclaringType?.DeclaringType == typeof(CopyRepair))
+            if (FreePath is { } free && free != path && work.Method.DeclaringType?.DeclaringType == typeof(CopyRepair))
             {
-                census.Began.TrySetResult();
-                census.MayEnd.Task.Wait(CancellationToken.None);
+                Began.TrySetResult();
+                MayEnd.Task.Wait(CancellationToken.None);
             }
-            return file.ReadAsync(work, ct);
         }
-
-        public Task<IMetadataImage> CopyAsync() => file.CopyAsync();
-
-        public IMetadataImage CreateImage() => file.CreateImage();
-
-        public void Install(IMetadataImage image) => file.Install(image);
-
-        public ValueTask DisposeAsync() => file.DisposeAsync();
     }
 }

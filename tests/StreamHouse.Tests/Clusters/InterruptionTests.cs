@@ -13,6 +13,8 @@ namespace StreamHouse.Tests.Clusters;
 [Full]
 public sealed class InterruptionTests
 {
+    private const string Fault = "The test has interrupted the process.";
+
     private static readonly string[] LastSteps = ["rows", "roster", "Recovered", "no log", "empty log", "log", "Ready"];
     private static readonly string[] FoundingSteps = ["schema", "Founding", .. LastSteps];
     private static readonly string[] RecoverySteps = ["Recovering", .. LastSteps];
@@ -126,21 +128,30 @@ public sealed class InterruptionTests
         bool recovers = steps[0] == RecoverySteps[0];
         Surroundings host = site.SurroundingsOf("a", $"Recover={recovers}");
         Undo undo = new();
-        InterruptedFolder? folder = null;
+        List<string> passed = [];
         ClusterHost cluster = new(host, SecretFile.Read(site.PathOf("secret")), null, undo)
         {
-            CreateNode = (options, ports) => new(options, ports with { Folder = folder = new(ports.Folder!, steps.Length - 1) }),
+            CreateNode = (options, ports) => new(options, ports with { Folder = new HookedFolder(ports.Folder!) { InGap = Pass } }),
         };
         try
         {
             DataFolder data = undo.Keep(DataFolder.Open(site.PathOf("a"), host.Options.Platform));
             Task attempt = recovers ? cluster.RecoverAsync(data, CancellationToken.None) : cluster.StartAsync(data, CancellationToken.None);
-            (await Should.ThrowAsync<StartupException>(attempt)).Message.ShouldContain(InterruptedFolder.Fault);
-            folder!.Passed.ShouldBe(steps);
+            (await Should.ThrowAsync<StartupException>(attempt)).Message.ShouldContain(Fault);
+            passed.ShouldBe(steps);
         }
         finally
         {
             await undo.RunAsync();
+        }
+
+        void Pass(string gap)
+        {
+            passed.Add(gap);
+            if (passed.Count >= steps.Length)
+            {
+                throw new IOException(Fault);
+            }
         }
     }
 }

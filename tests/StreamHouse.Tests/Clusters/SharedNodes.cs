@@ -1,6 +1,5 @@
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Segments;
-using StreamHouse.Raft.Hosting.Logs;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Storage.Metadata;
 
@@ -38,7 +37,7 @@ public sealed class SharedNodes : IAsyncLifetime
         Nodes.Site.Shared.Add("Cluster:Tick=200ms");
         await Task.WhenAll(
             Nodes.StartAsync("a"), Nodes.StartAsync("b"),
-            Nodes.StartAsync("c", (options, ports) => new(options, ports with { Folder = new ReversingFolder(ports.Folder!) })));
+            Nodes.StartAsync("c", (options, ports) => new(options, ports with { Folder = Reversing(ports.Folder!) })));
         await Nodes.StartAsync("api", hasFolder: false);
     }
 
@@ -61,6 +60,10 @@ public sealed class SharedNodes : IAsyncLifetime
         return Nodes[ofHolder ? "b" : "api"].Objects;
     }
 
+    /// <summary>Replays with unordered rows in the opposite order, as another version of SQLite may.</summary>
+    private static HookedFolder Reversing(INodeFolder folder) =>
+        new(folder) { OnOpen = file => file.Writer.ExecuteOnce("PRAGMA reverse_unordered_selects = ON") };
+
     private static int Refill(SqlSession session, string table, object?[][] rows)
     {
         session.Execute($"DELETE FROM {table}");
@@ -77,34 +80,5 @@ public sealed class SharedNodes : IAsyncLifetime
         public TimeProvider Owner { get; set; } = System;
 
         public override DateTimeOffset GetUtcNow() => Owner.GetUtcNow();
-    }
-
-    /// <summary>Replays with unordered rows in the opposite order, as another version of SQLite may.</summary>
-    private sealed class ReversingFolder(INodeFolder inner) : INodeFolder
-    {
-        public string Path => inner.Path;
-
-        public IObjectStore Objects => inner.Objects;
-
-        public long FreeBytes => inner.FreeBytes;
-
-        public bool HasMetadata => inner.HasMetadata;
-
-        public bool HasLog => inner.HasLog;
-
-        public byte[]? ReadRecord() => inner.ReadRecord();
-
-        public void WriteRecord(ReadOnlySpan<byte> record) => inner.WriteRecord(record);
-
-        public IRaftLog OpenLog() => inner.OpenLog();
-
-        public void SetAside(bool withMetadata) => inner.SetAside(withMetadata);
-
-        public IMetadataFile OpenMetadata()
-        {
-            IMetadataFile file = inner.OpenMetadata();
-            file.Writer.ExecuteOnce("PRAGMA reverse_unordered_selects = ON");
-            return file;
-        }
     }
 }

@@ -23,7 +23,7 @@ internal sealed class CacheRig : IAsyncDisposable
 
     public ManualTimeProvider Clock { get; } = new();
 
-    public MemoryObjectStore Bucket { get; } = new();
+    public HookedObjectStore Bucket { get; } = new();
 
     public LogLines Log { get; } = new();
 

@@ -103,7 +103,7 @@ public sealed class CompactionFaultTests
         await rig.WriteAsync(broken, "a=1", "a", "b=1");
         TopicDescription topic = await FillAsync(rig);
         SegmentRow lost = (await rig.RowsAsync(broken))[0];
-        await rig.Objects.Stored.DeleteAsync(lost.Key, default);
+        await rig.Stored.DeleteAsync(lost.Key, default);
 
         await rig.CompactAsync();
         await rig.CompactAsync();

@@ -7,6 +7,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Merging;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Compaction;
 
@@ -55,17 +56,10 @@ internal static class CompactionRig
         return result.BaseOffset;
     }
 
-    public static byte[] Batch(string records, RecordBatchOptions? options = null, long timestamp = 1000)
-    {
-        using RecordBatchBuilder builder = new();
-        foreach (string[] record in records.Split(' ').Select(r => r.Split('=')))
-        {
-            builder.Add(timestamp++, Bytes(record[0].Length == 0 ? null : record[0]), Bytes(record.ElementAtOrDefault(1)));
-        }
-        return builder.Build(options ?? RecordBatchOptions.Default).ToArray();
-
-        static OptionalBytes Bytes(string? text) => text is null ? default : new OptionalBytes(Encoding.UTF8.GetBytes(text));
-    }
+    public static byte[] Batch(string records, RecordBatchOptions? options = null, long timestamp = 1000) => TestBatch.Of(
+        records.Split(' ').Select(record => record.Split('='))
+            .Select((pair, i) => new TestRecord(TestBatch.Utf8(pair.ElementAtOrDefault(1)), pair[0].Length == 0 ? null : pair[0], timestamp + i)),
+        options);
 
     /// <summary>Reads the log, as "offset:record" with spaces between them.</summary>
     public static Task<string> LogAsync(this EngineRig rig, TopicDescription topic, long offset = 0, int bytesMax = 1 << 20) =>

@@ -34,11 +34,10 @@ internal sealed class EngineRig : IAsyncDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("engine").FullName;
     private readonly BrokerMetrics _metrics = new();
-    private readonly MemoryObjectStore _stored = new();
     private readonly TimeProvider _clock;
     private readonly ILoggerFactory _loggers;
     private readonly List<FolderLogDevice> _abandoned = [];
-    private readonly MemoryLogDevice? _memoryDevice = OneThread.Clock is null ? null : new() { RunsAtOnce = true };
+    private readonly SteppedLogDevice? _memoryDevice = OneThread.Clock is null ? null : new() { RunsAtOnce = true };
     private FolderLogDevice? _folderDevice;
     private SqlMetadataStore? _sql;
 
@@ -47,7 +46,7 @@ internal sealed class EngineRig : IAsyncDisposable
         _loggers = loggers;
         NextOptions = options;
         _clock = clock;
-        _stored.Clock = clock;
+        Stored.Clock = clock;
     }
 
     /// <summary>The options for the next start.</summary>
@@ -72,6 +71,9 @@ internal sealed class EngineRig : IAsyncDisposable
     public GatedLogDevice Log { get; private set; } = null!;
 
     public FaultyObjectStore Objects { get; private set; } = null!;
+
+    /// <summary>The objects, which outlive a restart.</summary>
+    public HookedObjectStore Stored { get; } = new();
 
     public FaultyMetadata Metadata { get; private set; } = null!;
 
@@ -152,20 +154,9 @@ internal sealed class EngineRig : IAsyncDisposable
     }
 
     /// <summary>A batch of values, plain or of an idempotent producer.</summary>
-    public static byte[] Batch(string[] values, long producer = -1, int sequence = -1, short epoch = 0, long timestamp = 1_000)
-    {
-        using RecordBatchBuilder builder = new();
-        for (int i = 0; i < values.Length; i++)
-        {
-            builder.Add(timestamp + i, default, Encoding.UTF8.GetBytes(values[i]));
-        }
-        return builder.Build(new RecordBatchOptions
-        {
-            ProducerId = producer,
-            ProducerEpoch = producer < 0 ? (short)-1 : epoch,
-            BaseSequence = sequence,
-        }).ToArray();
-    }
+    public static byte[] Batch(string[] values, long producer = -1, int sequence = -1, short epoch = 0, long timestamp = 1_000) => TestBatch.Of(
+        values.Select((value, i) => new TestRecord(TestBatch.Utf8(value), TimestampMs: timestamp + i)),
+        new() { ProducerId = producer, ProducerEpoch = producer < 0 ? (short)-1 : epoch, BaseSequence = sequence });
 
     public Task<FetchResult> FetchAsync(
         TopicDescription topic, long offset, int partition = 0, TimeSpan wait = default, int bytesMin = 1, int bytesMax = 1 << 20,
@@ -175,12 +166,17 @@ internal sealed class EngineRig : IAsyncDisposable
             bytesMin, bytesMax, wait), ct).AsTask();
 
     /// <summary>Reads everything visible from an offset on, as "offset:value".</summary>
-    public async Task<List<string>> ReadAllAsync(TopicDescription topic, long offset = 0, int partition = 0)
+    public Task<List<string>> ReadAllAsync(TopicDescription topic, long offset = 0, int partition = 0) =>
+        ReadAllAsync(Broker, new TopicPartition(topic.Id, partition), offset);
+
+    /// <summary>Reads everything that a broker shows from an offset on, as "offset:value".</summary>
+    public static async Task<List<string>> ReadAllAsync(IBroker broker, TopicPartition partition, long offset = 0)
     {
         List<string> all = [];
         while (true)
         {
-            using FetchResult result = await FetchAsync(topic, offset, partition);
+            FetchRequest request = new([new FetchPartition(partition, offset, 1 << 20)], 1, 1 << 20, TimeSpan.Zero);
+            using FetchResult result = await broker.Partitions.FetchAsync(request, CancellationToken.None);
             PartitionFetch fetch = result.Partitions[0];
             fetch.Error.ShouldBe(BrokerErrorCode.None, fetch.Message);
             if (fetch.Bytes == 0)
@@ -195,7 +191,7 @@ internal sealed class EngineRig : IAsyncDisposable
     public long Read(string gauge) => Gauges.Read(_metrics, gauge);
 
     /// <summary>Keys of all stored segments.</summary>
-    public IReadOnlyList<string> Segments() => [.. _stored.Keys.Where(k => k.EndsWith(".seg", StringComparison.Ordinal))];
+    public IReadOnlyList<string> Segments() => [.. Stored.Keys.Where(k => k.EndsWith(".seg", StringComparison.Ordinal))];
 
     public PartitionStatus Status(TopicDescription topic, int partition = 0) => Broker.Partitions.Describe(topic.Id)[partition];
 
@@ -235,7 +231,7 @@ internal sealed class EngineRig : IAsyncDisposable
     {
         _folderDevice = _memoryDevice is null ? new FolderLogDevice(Path.Combine(_folder, "wal")) : null;
         Log = new GatedLogDevice((ILogDevice?)_memoryDevice ?? _folderDevice!);
-        Objects = new FaultyObjectStore(_stored);
+        Objects = new FaultyObjectStore(Stored);
         Broker = await LocalBroker.StartAsync(
             new BrokerPorts((IMetadataStore)(object)Metadata, Objects, Log, _clock, new SystemRandomSource(), _metrics, _loggers)
             {

@@ -1,7 +1,6 @@
 using StreamHouse.Broker.NodeLogs;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Buffers;
-using StreamHouse.Tests.Objects;
 
 namespace StreamHouse.Tests.Engine;
 
@@ -54,6 +53,9 @@ internal sealed class GatedLogDevice(ILogDevice inner) : ILogDevice
 
     /// <summary>Gets the bytes of each durable write, before it begins.</summary>
     public Action<ReadOnlyMemory<byte>>? BeforeWrite { get; set; }
+
+    /// <summary>Gets the bytes of each durable write that has begun. It may wait or throw.</summary>
+    public Func<ReadOnlyMemory<byte>, Task>? InFlight { get; set; }
 
     public bool Full { get; set; }
 
@@ -129,6 +131,7 @@ internal sealed class GatedLogDevice(ILogDevice inner) : ILogDevice
             }
             await device.ChangeAsync(async () =>
             {
+                await (device.InFlight?.Invoke(data) ?? Task.CompletedTask);
                 await file.WriteDurablyAsync(position, data, ct);
                 return true;
             });
@@ -140,8 +143,8 @@ internal sealed class GatedLogDevice(ILogDevice inner) : ILogDevice
     }
 }
 
-/// <summary>An object store that a test can slow down or break.</summary>
-internal sealed class FaultyObjectStore(MemoryObjectStore inner) : IObjectStore
+/// <summary>The way of one process to an object store. A test can slow it down or break it.</summary>
+internal sealed class FaultyObjectStore(IObjectStore inner) : IObjectStore
 {
     private readonly Gate _gate = new();
     private int _puts;
@@ -151,8 +154,6 @@ internal sealed class FaultyObjectStore(MemoryObjectStore inner) : IObjectStore
 
     /// <summary>Number of attempts to store a segment.</summary>
     public int Puts => Volatile.Read(ref _puts);
-
-    public MemoryObjectStore Stored => inner;
 
     public string Location => inner.Location;
 
@@ -169,6 +170,9 @@ internal sealed class FaultyObjectStore(MemoryObjectStore inner) : IObjectStore
     /// <summary>Runs before each segment is stored. It may report progress, wait or throw.</summary>
     public Func<IProgress<long>?, CancellationToken, Task>? BeforePut { get; set; }
 
+    /// <summary>Gets the key of each PUT that is on its way, so that its token cannot stop it. It may wait or throw.</summary>
+    public Func<string, Task>? InFlight { get; set; }
+
     public Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct) => PutAsync(key, content, null, ct);
 
     public async Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, IProgress<long>? progress, CancellationToken ct)
@@ -183,17 +187,16 @@ internal sealed class FaultyObjectStore(MemoryObjectStore inner) : IObjectStore
         {
             throw before;
         }
-        await inner.PutAsync(key, content, ct);
+        Task? flight = InFlight?.Invoke(key);
+        await (flight ?? Task.CompletedTask);
+        await inner.PutAsync(key, content, flight is null ? ct : CancellationToken.None);
         if (Failing is (var after, true))
         {
             throw after;
         }
     }
 
-    /// <summary>Null if no object can be pinned.</summary>
-    public PinnedObjects? Pinned { get; set; }
-
-    public PinnedRange? TryPin(string key, long position, int length) => Pinned?.TryPin(key, inner[key], position, length);
+    public PinnedRange? TryPin(string key, long position, int length) => inner.TryPin(key, position, length);
 
     /// <summary>Runs once, before the next read of an object.</summary>
     public Func<Task>? BeforeRead { get; set; }

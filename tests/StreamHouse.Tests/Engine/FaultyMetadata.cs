@@ -1,6 +1,5 @@
 using System.Reflection;
 using StreamHouse.Broker.Metadata;
-using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Tests.Engine;
@@ -96,68 +95,43 @@ internal class FaultyMetadata : DispatchProxy
         }
         if (targetMethod.ReturnType.IsAssignableTo(typeof(Task)) && BeforeCall?.Invoke() is { IsCompletedSuccessfully: false } pause)
         {
-            Func<object?> call = () => targetMethod.Invoke(_inner, args);
-            return typeof(FaultyMetadata).GetMethod(nameof(CallAfterAsync), BindingFlags.NonPublic | BindingFlags.Static)!
-                .MakeGenericMethod(targetMethod.ReturnType.GenericTypeArguments.FirstOrDefault(typeof(bool))).Invoke(null, [pause, call]);
+            return Between(before: () => pause, after: null);
         }
-        if (targetMethod.Name == HangsIn)
+        CancellationToken ct = args is [.., CancellationToken token] ? token : default;
+        switch (targetMethod.Name)
         {
-            return new TaskCompletionSource<bool>().Task.WaitAsync((CancellationToken)args![^1]!);
-        }
-        if (targetMethod.Name == nameof(IManifestStore.CommitAsync))
-        {
-            return CommitAsync((ObjectCommit)args![0]!, (CancellationToken)args[1]!);
-        }
-        if (targetMethod.Name == nameof(ILeaseStore.ReadLeasesAsync) && LosesReplyOf is null)
-        {
-            return ReadLeasesAsync((IReadOnlyCollection<TopicPartition>)args![0]!, (CancellationToken)args[1]!);
-        }
-        if (targetMethod.Name == nameof(IManifestStore.ListSegmentsAsync) && (BeforeList ?? AfterList) is not null)
-        {
-            return ListAsync((TopicPartition)args![0]!, (long)args[1]!, (int)args[2]!, (CancellationToken)args[3]!);
-        }
-        if (targetMethod.Name == nameof(ITransactionStore.FindTransactionAsync) && BeforeTransactionRead is { } finding)
-        {
-            return FindTransactionAsync((string)args![0]!, (string)args[1]!, finding, (CancellationToken)args[2]!);
-        }
-        if (targetMethod.Name == nameof(ITopicStore.CreateTopicAsync) && AfterCreate is { } created)
-        {
-            return CreateAsync((TopicDescription)args![0]!, created, (CancellationToken)args[1]!);
-        }
-        if (targetMethod.Name == nameof(ILeaseStore.TakeLeasesAsync) && AfterTake is { } taken)
-        {
-            AfterTake = null;
-            return TakeAsync((Guid)args![0]!, (IReadOnlyCollection<HeldLease>)args[1]!, taken, (CancellationToken)args[2]!);
-        }
-        if (targetMethod.Name == nameof(ISessionStore.ReadChangesAsync) && AfterChanges is { } read)
-        {
-            return ReadChangesAsync((long)args![0]!, read, (CancellationToken)args[1]!);
-        }
-        try
-        {
-            object? answer = targetMethod.Invoke(_inner, args);
-            if (targetMethod.Name == LosesReplyOf)
-            {
+            case var name when name == HangsIn:
+                return new TaskCompletionSource<bool>().Task.WaitAsync(ct);
+            case nameof(IManifestStore.CommitAsync):
+                return CommitAsync((ObjectCommit)args![0]!, ct);
+            case nameof(ILeaseStore.ReadLeasesAsync) when LosesReplyOf is null:
+                return ReadLeasesAsync((IReadOnlyCollection<TopicPartition>)args![0]!, ct);
+            case nameof(IManifestStore.ListSegmentsAsync) when (BeforeList ?? AfterList) is not null:
+                (Func<Task>? listing, Func<Task>? listed) = (BeforeList, AfterList);
+                (BeforeList, AfterList) = (null, null);
+                return Between(listing, listed);
+            case nameof(ITransactionStore.FindTransactionAsync) when BeforeTransactionRead is { } finding:
+                return Between(before: () => finding().WaitAsync(ct), after: null);
+            case nameof(ITopicStore.CreateTopicAsync) when AfterCreate is { } created:
+                return Between(before: null, after: () => created().WaitAsync(ct));
+            case nameof(ILeaseStore.TakeLeasesAsync) when AfterTake is { } taken:
+                AfterTake = null;
+                return Between(before: null, after: () => taken().WaitAsync(ct));
+            case nameof(ISessionStore.ReadChangesAsync) when AfterChanges is { } read:
+                return Between(before: null, after: read);
+            case var name when name == LosesReplyOf:
                 LosesReplyOf = null;
-                return answer switch
-                {
-                    Task<IReadOnlyList<Lease>> leases => LoseAsync(leases),
-                    Task<IReadOnlyList<TopicPartition>> released => LoseAsync(released),
-                    Task<long?> logStart => LoseAsync(logStart),
-                    Task<CompactionOutcome> outcome => LoseAsync(outcome),
-                    Task<bool> isDone => LoseAsync(isDone),
-                    Task<TopicConfig> config => LoseAsync(config),
-                    Task<TopicDescription> topic => LoseAsync(topic),
-                    Task<EndedSplits> ended => LoseAsync(ended),
-                    _ => LoseAsync((Task)answer!),
-                };
-            }
-            return answer;
+                return Between(before: null, after: static () => throw new MetadataUnavailableException("the reply was lost, says the test"));
+            default:
+                return Call();
         }
-        catch (TargetInvocationException e)
-        {
-            throw e.InnerException!;
-        }
+
+        object? Call() => targetMethod.Invoke(_inner, BindingFlags.DoNotWrapExceptions, null, args, null);
+
+        object? Between(Func<Task>? before, Func<Task>? after) =>
+            typeof(FaultyMetadata).GetMethod(nameof(CallBetweenAsync), BindingFlags.NonPublic | BindingFlags.Static)!
+                .MakeGenericMethod(targetMethod.ReturnType.GenericTypeArguments.FirstOrDefault(typeof(bool)))
+                .Invoke(null, [before, (Func<object?>)Call, after]);
     }
 
     private async Task<IReadOnlyList<Lease>> ReadLeasesAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken ct)
@@ -173,60 +147,13 @@ internal class FaultyMetadata : DispatchProxy
         return rows;
     }
 
-    private async Task<IReadOnlyList<SegmentRow>> ListAsync(TopicPartition partition, long from, int limit, CancellationToken ct)
+    private static async Task<T?> CallBetweenAsync<T>(Func<Task>? before, Func<object?> call, Func<Task>? after)
     {
-        (Func<Task>? before, Func<Task>? after) = (BeforeList, AfterList);
-        (BeforeList, AfterList) = (null, null);
         await (before?.Invoke() ?? Task.CompletedTask);
-        IReadOnlyList<SegmentRow> rows = await _inner.ListSegmentsAsync(partition, from, limit, ct);
-        await (after?.Invoke() ?? Task.CompletedTask);
-        return rows;
-    }
-
-    private async Task<StoredTransaction?> FindTransactionAsync(string agentGroup, string id, Func<Task> before, CancellationToken ct)
-    {
-        await before().WaitAsync(ct);
-        return await _inner.FindTransactionAsync(agentGroup, id, ct);
-    }
-
-    private async Task<ClusterChanges> ReadChangesAsync(long since, Func<Task> read, CancellationToken ct)
-    {
-        ClusterChanges changes = await _inner.ReadChangesAsync(since, ct);
-        await read();
-        return changes;
-    }
-
-    private static async Task<T?> CallAfterAsync<T>(Task pause, Func<object?> call)
-    {
-        await pause;
         var answer = (Task)call()!;
         await answer;
+        await (after?.Invoke() ?? Task.CompletedTask);
         return answer is Task<T> result ? await result : default;
-    }
-
-    private static async Task<T> LoseAsync<T>(Task<T> act)
-    {
-        await act;
-        throw new MetadataUnavailableException("the reply was lost, says the test");
-    }
-
-    private static async Task LoseAsync(Task act)
-    {
-        await act;
-        throw new MetadataUnavailableException("the reply was lost, says the test");
-    }
-
-    private async Task CreateAsync(TopicDescription topic, Func<Task> created, CancellationToken ct)
-    {
-        await _inner.CreateTopicAsync(topic, ct);
-        await created().WaitAsync(ct);
-    }
-
-    private async Task<IReadOnlyList<Lease>> TakeAsync(Guid me, IReadOnlyCollection<HeldLease> observed, Func<Task> taken, CancellationToken ct)
-    {
-        IReadOnlyList<Lease> leases = await _inner.TakeLeasesAsync(me, observed, ct);
-        await taken().WaitAsync(ct);
-        return leases;
     }
 
     private async Task<IReadOnlyList<SliceOutcome>> CommitAsync(ObjectCommit commit, CancellationToken ct)

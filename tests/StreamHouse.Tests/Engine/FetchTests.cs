@@ -54,7 +54,7 @@ public class FetchTests
         await rig.RestartAsync();
         int loads = 0;
         TaskCompletionSource all = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        rig.Objects.Stored.BeforeRead = (_, _) =>
+        rig.Stored.BeforeRead = (_, _) =>
         {
             if (Interlocked.Increment(ref loads) == Together)
             {

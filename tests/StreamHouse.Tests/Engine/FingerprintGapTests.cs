@@ -1,5 +1,6 @@
 using StreamHouse.Broker.Mirroring.Following;
 using StreamHouse.Records;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Engine;
 
@@ -24,9 +25,7 @@ public sealed class FingerprintGapTests
     public void The_same_record_belongs_to_another_history_if_the_source_has_aborted_it(long abortedProducer, bool isOther)
     {
         Fingerprint last = Fingerprint.OfLast(EngineRig.Batch(["a"]), 1, 1 << 20)!;
-        using RecordBatchBuilder builder = new();
-        builder.Add(1_000, default, "a"u8.ToArray());
-        byte[] batch = builder.Build(new() { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 0, IsTransactional = true }).ToArray();
+        byte[] batch = TestBatch.Transactional("a", producer: 7);
         long from = last.FirstOffset;
 
         last.Compare(new(2, 0, null, [new(abortedProducer, 0)]), batch, ref from, 1 << 20).ShouldBe(isOther ? Likeness.Other : Likeness.Same);

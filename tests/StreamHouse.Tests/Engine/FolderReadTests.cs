@@ -20,7 +20,7 @@ public sealed class FolderReadTests
         {
             await using EngineRig rig = await EngineRig.StartAsync();
             TopicDescription topic = await FillAsync(rig, partitions: 100, valueBytes: 30_000);
-            rig.Objects.Stored.IsLocal = isFolder;
+            rig.Stored.IsLocal = isFolder;
 
             using FetchResult result = await FetchAsync(rig, topic, Enumerable.Range(2, partitions));
 
@@ -82,7 +82,7 @@ public sealed class FolderReadTests
     {
         await using EngineRig rig = await EngineRig.StartAsync();
         TopicDescription topic = await FillAsync(rig, partitions: 100, valueBytes: 30_000);
-        rig.Objects.Stored.IsLocal = true;
+        rig.Stored.IsLocal = true;
 
         using FetchResult result = await FetchAsync(rig, topic, Enumerable.Range(0, 100), bytesMax: 100_000);
 

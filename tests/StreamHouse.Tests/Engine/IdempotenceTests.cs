@@ -160,12 +160,12 @@ public class IdempotenceTests
         await rig.Append(topic, [.. batch]).WaitAsync(Eventually.Limit);
         await rig.TierAsync(topic);
         string key = rig.Segments().ShouldHaveSingleItem();
-        byte[] lost = rig.Objects.Stored[key];
-        await rig.Objects.Stored.DeleteAsync(key, CancellationToken.None);
+        byte[] lost = rig.Stored[key];
+        await rig.Stored.DeleteAsync(key, CancellationToken.None);
         await rig.CrashAsync();
         (await rig.Append(topic, [.. batch]).WaitAsync(Eventually.Limit)).Error.ShouldBe(BrokerErrorCode.DataDamaged);
 
-        rig.Objects.Stored[key] = lost;
+        rig.Stored[key] = lost;
         clock.JumpWallClock(TimeSpan.FromHours(-1));
         clock.Advance(TimeSpan.FromSeconds(10));
 

@@ -44,8 +44,8 @@ public class IdleMemoryTests
             rig.Broker.FreeIdleMemory();
         }
 
-        int reads = rig.Objects.Stored.Reads;
+        int reads = rig.Stored.Reads;
         (await rig.ReadAllAsync(topic)).Count.ShouldBe(2);
-        rig.Objects.Stored.Reads.ShouldBe(reads, "nobody can read objects now");
+        rig.Stored.Reads.ShouldBe(reads, "nobody can read objects now");
     }
 }

@@ -6,6 +6,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Tests.Security;
 
 namespace StreamHouse.Tests.Engine;
 
@@ -23,7 +24,7 @@ public class LeftoverTests
     [Fact]
     public async Task Group_of_a_deleted_topic_is_forgotten_without_a_restart()
     {
-        ShiftedClock clock = new();
+        JumpingClock clock = new();
         await using EngineRig rig = await EngineRig.StartAsync(Fast, clock);
         TopicDescription topic = await rig.CreateTopicWithRecordAsync("a");
         await rig.Broker.TopicAdmin.DeleteAsync(topic.Id, Ct);
@@ -33,7 +34,7 @@ public class LeftoverTests
 
         await Eventually.TrueAsync(async () =>
         {
-            clock.Pass(TimeSpan.FromHours(13));
+            clock.Advance(TimeSpan.FromHours(13));
             return (await rig.Store.ListDeletedGroupsAsync(Ct)).Count == 0;
         });
 
@@ -43,7 +44,7 @@ public class LeftoverTests
     [Fact]
     public async Task Old_probes_and_milestones_are_deleted_and_new_ones_stay()
     {
-        ShiftedClock clock = new();
+        JumpingClock clock = new();
         await using EngineRig rig = await EngineRig.StartAsync(Fast, clock);
         for (int start = 0; start < 6; start++)
         {
@@ -58,11 +59,11 @@ public class LeftoverTests
         await PutAsync(young);
         clock.Shift(TimeSpan.FromHours(-2));
 
-        clock.Pass(TimeSpan.FromHours(2));
+        clock.Advance(TimeSpan.FromHours(2));
 
-        await Eventually.TrueAsync(() => !rig.Objects.Stored.Keys.Intersect(strays).Any());
-        rig.Objects.Stored.Keys.ShouldContain(young);
-        rig.Objects.Stored.Keys.Count(key => key.StartsWith(SegmentKeys.MilestonePrefix(cluster), StringComparison.Ordinal)).ShouldBeGreaterThan(4);
+        await Eventually.TrueAsync(() => !rig.Stored.Keys.Intersect(strays).Any());
+        rig.Stored.Keys.ShouldContain(young);
+        rig.Stored.Keys.Count(key => key.StartsWith(SegmentKeys.MilestonePrefix(cluster), StringComparison.Ordinal)).ShouldBeGreaterThan(4);
 
         Task PutAsync(string key) => rig.Objects.PutAsync(key, ["{}"u8.ToArray()], Ct);
     }
@@ -70,7 +71,7 @@ public class LeftoverTests
     [Fact]
     public async Task Refusal_that_comes_after_a_topics_deletion_is_forgotten()
     {
-        ShiftedClock clock = new();
+        JumpingClock clock = new();
         await using EngineRig rig = await EngineRig.StartAsync(clock: clock);
         LedPartitions led = rig.Broker.Engine.Led;
         TopicDescription gone = await rig.CreateTopicAsync("gone");
@@ -83,7 +84,7 @@ public class LeftoverTests
         rig.Broker.FreeIdleMemory();
         led.RefusingCount.ShouldBe(2, "further batches may be in flight");
 
-        clock.Pass(TimeSpan.FromMinutes(2));
+        clock.Advance(TimeSpan.FromMinutes(2));
         rig.Broker.FreeIdleMemory();
 
         led.RefusingCount.ShouldBe(1);

@@ -4,6 +4,7 @@ using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Tests.Security;
 using StreamHouse.Tests.Segments;
 using StreamHouse.Tests.Support;
 
@@ -22,17 +23,17 @@ public class LifecycleTests
     [InlineData(Durability.Object)]
     public async Task Records_go_when_their_time_has_come_and_their_objects_after_the_delay(Durability durability)
     {
-        ShiftedClock clock = new();
+        JumpingClock clock = new();
         await using EngineRig rig = await EngineRig.StartAsync(Fast, clock);
         TopicDescription topic = await rig.CreateTopicAsync("t", 1, durability, ("retention.ms", "3600000"));
         long now = clock.GetUtcNow().ToUnixTimeMilliseconds();
         await AppendAsync(rig, topic, now, "old");
         await AppendAsync(rig, topic, now, "old too");
-        clock.Pass(TimeSpan.FromMinutes(40));
+        clock.Advance(TimeSpan.FromMinutes(40));
 
         // A copy with an old timestamp lives for the whole retention too.
         await AppendAsync(rig, topic, now - 86_400_000, "young");
-        clock.Pass(TimeSpan.FromMinutes(21));
+        clock.Advance(TimeSpan.FromMinutes(21));
 
         await Eventually.TrueAsync(() => rig.Status(topic).LogStartOffset == 2);
         await UntilSegmentsAsync(rig, topic, 1);
@@ -85,7 +86,7 @@ public class LifecycleTests
     [Fact]
     public async Task Whole_log_may_expire_and_goes_on_where_it_was()
     {
-        ShiftedClock clock = new();
+        JumpingClock clock = new();
         await using EngineRig rig = await EngineRig.StartAsync(Fast, clock);
         TopicDescription topic = await rig.CreateTopicAsync("t", 1, Durability.Local, ("retention.ms", "1000"));
         await AppendAsync(rig, topic, clock.GetUtcNow().ToUnixTimeMilliseconds(), "a");
@@ -120,7 +121,7 @@ public class LifecycleTests
     [Fact]
     public async Task Deleted_topics_objects_go_and_another_topics_stay()
     {
-        ShiftedClock clock = new();
+        JumpingClock clock = new();
         await using EngineRig rig = await EngineRig.StartAsync(Fast, clock);
         TopicDescription gone = await rig.CreateTopicAsync("gone");
         TopicDescription kept = await rig.CreateTopicAsync("kept");
@@ -198,23 +199,4 @@ public class LifecycleTests
 
     private static async Task UntilSegmentsAsync(EngineRig rig, TopicDescription topic, int count) =>
         await Eventually.TrueAsync(() => rig.Broker.Partitions.ListSegmentsAsync(new(topic.Id, 0), 0, 9, Ct).Result.Count == count);
-}
-
-/// <summary>A clock whose date a test can move forward. Timers do not notice.</summary>
-internal sealed class ShiftedClock : PacedClock
-{
-    private long _ticks, _passed;
-
-    public override long GetTimestamp() => base.GetTimestamp() + Interlocked.Read(ref _passed);
-
-    public override DateTimeOffset GetUtcNow() => System.GetUtcNow() + TimeSpan.FromTicks(Interlocked.Read(ref _ticks));
-
-    public void Shift(TimeSpan by) => Interlocked.Add(ref _ticks, by.Ticks);
-
-    /// <summary>Moves the timestamps too, as if the time had passed. No timer fires sooner.</summary>
-    public void Pass(TimeSpan time)
-    {
-        Shift(time);
-        Interlocked.Add(ref _passed, (long)(time.TotalSeconds * TimestampFrequency));
-    }
 }

@@ -209,7 +209,7 @@ public sealed class LogBypassTests : IAsyncLifetime
     // The upload of a hangs. The log writes b, and c waits for it. So d takes the bypass.
     private async Task<Task<AppendResult>> BypassAsync(Acks acks = Acks.All, bool opensLog = true, bool isFolder = true)
     {
-        _rig.Objects.Stored.IsLocal = isFolder;
+        _rig.Stored.IsLocal = isFolder;
         await _rig.RestartAsync();
         _rig.Log.BeforeWrite = frame => _frames.Enqueue(Encoding.Latin1.GetString(frame.Span));
         await _rig.AppendAsync(_topic, "a");

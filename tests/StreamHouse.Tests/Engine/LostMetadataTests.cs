@@ -77,7 +77,7 @@ public class LostMetadataTests
         }
         long newest = await rig.Store.ReadMilestoneAsync(Ct);
         newest.ShouldBe(17, "each start and each stop sets one");
-        rig.Objects.Stored.Keys.Where(k => k.Contains("/history/", StringComparison.Ordinal)).Order(StringComparer.Ordinal).Select(k => k[^25..])
+        rig.Stored.Keys.Where(k => k.Contains("/history/", StringComparison.Ordinal)).Order(StringComparer.Ordinal).Select(k => k[^25..])
             .ShouldBe(Enumerable.Range((int)newest - 4, 5).Select(n => $"{n:D20}.json"));
     }
 
@@ -87,7 +87,7 @@ public class LostMetadataTests
     {
         await using SqlMetadataStore store = await SqlMetadataStore.OpenInMemoryAsync(PacedClock.Instance, Ct);
         (Guid cluster, _) = await store.GetOrCreateClusterAsync(Guid.NewGuid(), Ct);
-        MilestoneObjects objects = new(cluster, new MemoryObjectStore { FailDelete = _ => true }, NullLogger.Instance);
+        MilestoneObjects objects = new(cluster, new HookedObjectStore { FailDelete = _ => true }, NullLogger.Instance);
         OwnerServices services = new(store, objects, Guid.NewGuid(), TimeSpan.FromMinutes(1), PacedClock.Instance, NullLogger.Instance);
         Milestones milestones = new(services, new OwnerGuard(services, (await store.ReadOwnerAsync(null, Ct))!));
 

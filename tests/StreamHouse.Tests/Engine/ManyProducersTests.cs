@@ -138,8 +138,8 @@ public class ManyProducersTests
         await AppendAsync(rig, topic, 0, 1);
         await rig.TierAsync(topic);
         string key = (await rig.Store.ListSegmentsAsync(partition, 0, 1, Ct))[0].Key;
-        byte[] lost = rig.Objects.Stored[key];
-        await rig.Objects.Stored.DeleteAsync(key, Ct);
+        byte[] lost = rig.Stored[key];
+        await rig.Stored.DeleteAsync(key, Ct);
 
         await rig.CrashAsync();
         AppendResult refused = await rig.Append(topic, EngineRig.Batch(["a"], producer: 5, sequence: 0)).WaitAsync(Eventually.Limit);
@@ -147,11 +147,11 @@ public class ManyProducersTests
         refused.Message!.ShouldContain(key);
         refused.Message!.ShouldContain($"below offset {Producers}");
 
-        rig.Objects.Stored[key] = lost;
+        rig.Stored[key] = lost;
         await rig.CrashAsync();
         (await AppendAsync(rig, topic, 5, 0)).ShouldBe(offsets[5]);
 
-        await rig.Objects.Stored.DeleteAsync(key, Ct);
+        await rig.Stored.DeleteAsync(key, Ct);
         await rig.CrashAsync();
         await rig.Broker.Partitions.DeleteRecordsAsync(partition, Producers, Ct);
         await rig.CrashAsync();
@@ -268,14 +268,14 @@ public class ManyProducersTests
             await Eventually.TrueAsync(() => some.All(p => rig.Status(topic, p).TieredEndOffset == 1));
         }
         await rig.CrashAsync();
-        int before = rig.Objects.Stored.Reads;
+        int before = rig.Stored.Reads;
 
         AppendResult[] again = await Task.WhenAll(
             Enumerable.Range(0, Partitions).Select(p => rig.Append(topic, EngineRig.Batch(["a"], producer: 1, sequence: 0), p)))
                 .WaitAsync(Eventually.Limit);
 
         again.ShouldAllBe(r => r.Error == BrokerErrorCode.None && r.BaseOffset == 0);
-        (rig.Objects.Stored.Reads - before).ShouldBeLessThan(4 * Objects);
+        (rig.Stored.Reads - before).ShouldBeLessThan(4 * Objects);
     }
 
     private static List<string> Describe(IEnumerable<ProducerEntry> producers) =>

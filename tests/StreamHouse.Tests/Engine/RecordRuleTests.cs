@@ -3,6 +3,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Engine;
 
@@ -111,22 +112,9 @@ public sealed class RecordRuleTests
         (await rig.Append(strict, Compressed(4_000))).Error.ShouldBe(BrokerErrorCode.None);
     }
 
-    private static byte[] Batch(params long[] timestamps)
-    {
-        using RecordBatchBuilder builder = new();
-        foreach (long timestamp in timestamps)
-        {
-            builder.Add(timestamp, OptionalBytes.Null, "v"u8);
-        }
-        return builder.Build(RecordBatchOptions.Default).ToArray();
-    }
+    private static byte[] Batch(params long[] timestamps) => TestBatch.Of(timestamps.Select(at => new TestRecord("v"u8.ToArray(), TimestampMs: at)));
 
-    private static byte[] Compressed(int bytes)
-    {
-        using RecordBatchBuilder builder = new();
-        builder.Add(1_000, OptionalBytes.Null, new byte[bytes]);
-        return builder.Build(new RecordBatchOptions { Codec = CompressionCodec.Zstd }).ToArray();
-    }
+    private static byte[] Compressed(int bytes) => TestBatch.Of([new(new byte[bytes])], new() { Codec = CompressionCodec.Zstd });
 
     private static byte[] WithAttributes(byte[] batch, int attributes)
     {

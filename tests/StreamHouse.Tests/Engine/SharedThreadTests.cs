@@ -206,12 +206,7 @@ public sealed class SharedThreadTests
         return topic;
     }
 
-    private static byte[] Add(int difference)
-    {
-        using RecordBatchBuilder builder = new();
-        builder.Add(1000, "k"u8.ToArray(), System.Text.Encoding.UTF8.GetBytes($"{difference}"));
-        return builder.Build(new()).ToArray();
-    }
+    private static byte[] Add(int difference) => TestBatch.Of([new(TestBatch.Utf8($"{difference}"), "k")]);
 
     private static async Task<PartitionFetch> FetchAsync(LocalBroker broker, TopicPartition partition, long offset, TimeSpan wait)
     {

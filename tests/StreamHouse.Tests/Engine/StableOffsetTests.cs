@@ -2,7 +2,7 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
-using StreamHouse.Records;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Engine;
 
@@ -209,12 +209,7 @@ public sealed class StableOffsetTests : IAsyncLifetime
 
     private Task<AppendResult> Append(Writer writer, string value)
     {
-        using RecordBatchBuilder builder = new();
-        builder.Add(1000, default, System.Text.Encoding.UTF8.GetBytes(value));
-        byte[] batch = builder.Build(new RecordBatchOptions
-        {
-            ProducerId = writer.Producer.Id, ProducerEpoch = writer.Producer.Epoch, BaseSequence = writer.Sequence++, IsTransactional = true,
-        }).ToArray();
+        byte[] batch = TestBatch.Transactional(value, writer.Producer.Id, writer.Producer.Epoch, writer.Sequence++);
         return _rig.Broker.AppendBatch(Partition, batch, Acks.All, new TransactionClaim(writer.Id, false));
     }
 

@@ -33,7 +33,7 @@ public class UploadTests
         await Eventually.TrueAsync(() => rig.Status(topic).TieredEndOffset == 2);
         IReadOnlyList<SegmentRow> rows = await rig.Broker.Partitions.ListSegmentsAsync(new TopicPartition(topic.Id, 0), 0, 10, CancellationToken.None);
         rows.ShouldHaveSingleItem().EndOffset.ShouldBe(2);
-        int segments = rig.Objects.Stored.Keys.Count(k => k.EndsWith(".seg", StringComparison.Ordinal));
+        int segments = rig.Stored.Keys.Count(k => k.EndsWith(".seg", StringComparison.Ordinal));
         int attempts = rig.Objects.Puts;
         segments.ShouldBe(stored ? attempts : 1);
         await rig.CrashAsync();
@@ -175,7 +175,7 @@ public class UploadTests
         int reading = 0;
         int most = 0;
         int alone = 0;
-        rig.Objects.Stored.BeforeRead = async (key, _) =>
+        rig.Stored.BeforeRead = async (key, _) =>
         {
             int now = Interlocked.Increment(ref reading);
             most = Math.Max(most, now);
@@ -197,7 +197,7 @@ public class UploadTests
         rig.Status(slow).TieredEndOffset.ShouldBe(1);
         hold.SetResult();
         await OneThread.UntilAsync(() => rig.Status(slow).TieredEndOffset == 2);
-        rig.Objects.Stored.BeforeRead = null;
+        rig.Stored.BeforeRead = null;
         (await rig.ReadAllAsync(slow)).ShouldBe(["0:a", "1:b"]);
     });
 
@@ -223,9 +223,9 @@ public class UploadTests
             (await rig.Append(bad, EngineRig.Batch(["c"], producer: 7, sequence: 2))).BaseOffset.ShouldBe(2);
         }
         string key = (await rig.Broker.Partitions.ListSegmentsAsync(new TopicPartition(bad.Id, 0), 1, 1, CancellationToken.None))[0].Key;
-        byte[] lost = rig.Objects.Stored[key];
+        byte[] lost = rig.Stored[key];
         await rig.CrashAsync();
-        await rig.Objects.Stored.DeleteAsync(key, CancellationToken.None);
+        await rig.Stored.DeleteAsync(key, CancellationToken.None);
 
         string[] large = [new('x', 200_000)];
         AppendResult answer;
@@ -257,7 +257,7 @@ public class UploadTests
         await rig.CrashAsync();
         (await rig.Append(bad, EngineRig.Batch(["d"], producer: 7, sequence: 3)).WaitAsync(Eventually.Limit))
             .Error.ShouldBe(BrokerErrorCode.DataDamaged);
-        rig.Objects.Stored[key] = lost;
+        rig.Stored[key] = lost;
         await rig.CrashAsync();
         (await rig.Append(bad, EngineRig.Batch(["b"], producer: 7, sequence: 1)).WaitAsync(Eventually.Limit)).BaseOffset.ShouldBe(1);
         if (durability == Durability.Local)

@@ -40,7 +40,7 @@ public sealed class WideFetchCostTests
                 await rig.TierAsync(topic, partitions - 1);
             }
             rig.Objects.BeforeRead = () => Task.Delay(TimeSpan.FromMilliseconds(5), OneThread.Clock!);
-            int before = rig.Objects.Stored.Reads;
+            int before = rig.Stored.Reads;
             long[] offsets = new long[partitions];
             int[][] orders = [.. Enumerable.Range(0, partitions).Chunk(partitions / readers)];
             CountingBudget budget = new() { GrantMax = 16 * BlockBytes };
@@ -59,7 +59,7 @@ public sealed class WideFetchCostTests
                 await Task.Delay(TimeSpan.FromMilliseconds(10), OneThread.Clock!);
             }
             budget.Held.ShouldBe(0);
-            return rig.Objects.Stored.Reads - before;
+            return rig.Stored.Reads - before;
         }
     });
 
@@ -71,23 +71,23 @@ public sealed class WideFetchCostTests
             Tail = new() { RetainedBytesMax = 0 },
             SegmentCache = new() { BytesMax = 64 * BlockBytes, BlockBytes = BlockBytes },
         });
-        rig.Objects.Stored.IsLocal = true;
+        rig.Stored.IsLocal = true;
         TopicDescription topic = await rig.CreateTopicAsync(partitions: 3);
         for (int i = 0; i < 500; i++)
         {
             await WriteAsync(rig, topic, 1000);
         }
         await rig.TierAsync(topic, 2);
-        int before = rig.Objects.Stored.Reads;
+        int before = rig.Stored.Reads;
 
         FetchPartition[] wanted = [.. Enumerable.Range(0, 3).Select(p => new FetchPartition(new(topic.Id, p), 0, 2000))];
         FetchResult result = await rig.Broker.Partitions.FetchAsync(new FetchRequest(wanted, 1, 50 << 20, TimeSpan.Zero), default);
         await Task.Delay(TimeSpan.FromMilliseconds(10), OneThread.Clock!);
-        int whileSent = rig.Objects.Stored.Reads - before;
+        int whileSent = rig.Stored.Reads - before;
         result.Dispose();
         await Task.Delay(TimeSpan.FromMilliseconds(10), OneThread.Clock!);
 
-        (whileSent, rig.Objects.Stored.Reads - before).ShouldBe((3 * 3, 3 * 5));
+        (whileSent, rig.Stored.Reads - before).ShouldBe((3 * 3, 3 * 5));
     });
 
     [Fact]

@@ -24,13 +24,13 @@ public sealed class WideFetchTests
     [Fact]
     public void A_reader_that_does_not_rotate_needs_a_fetch_for_each_object_and_loads_each_block_once() => Run(objects: 8, async () =>
     {
-        int before = _rig.Objects.Stored.Reads;
+        int before = _rig.Stored.Reads;
         List<string> lists = [];
         _rig.Metadata.OnCall = lists.Add;
 
         (await ReadAllAsync()).ShouldBeLessThanOrEqualTo(8);
 
-        (_rig.Objects.Stored.Reads - before).ShouldBe(8 * 4);
+        (_rig.Stored.Reads - before).ShouldBe(8 * 4);
         lists.Where(call => call.StartsWith("ListSegment", StringComparison.Ordinal)).ShouldBe([nameof(IManifestStore.ListSegmentPagesAsync)]);
     });
 
@@ -98,7 +98,7 @@ public sealed class WideFetchTests
     public void Damage_in_a_prepared_slice_is_reported_and_spares_its_neighbours() => Run(objects: 2, async () =>
     {
         SegmentRow row = (await _rig.Store.ListSegmentsAsync(new TopicPartition(_topic.Id, 40), 1, 1, default))[0];
-        _rig.Objects.Stored[row.Key][row.Position + 1000] ^= 1;
+        _rig.Stored[row.Key][row.Position + 1000] ^= 1;
         (await FetchAsync()).Dispose();
 
         // The damaged block is loaded again, so the response holds one more.

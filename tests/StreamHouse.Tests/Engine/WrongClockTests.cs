@@ -23,7 +23,7 @@ public sealed class WrongClockTests
     {
         ManualTimeProvider clock = OneThread.Clock!;
         await using EngineRig rig = await EngineRig.StartAsync(EngineRig.Options with { Lifecycle = Often });
-        rig.Objects.Stored.Clock = clock;
+        rig.Stored.Clock = clock;
         TopicDescription topic = await rig.CreateTopicAsync("t", 1, Durability.Object, ("retention.ms", "36000000"));
         await rig.Append(topic, EngineRig.Batch(["kept"], timestamp: clock.GetUtcNow().ToUnixTimeMilliseconds()));
         clock.JumpWallClock(TimeSpan.FromHours(hoursWhileRunning));
@@ -189,7 +189,7 @@ public sealed class WrongClockTests
     public async Task A_backup_with_a_wrong_time_keeps_its_place(int days)
     {
         ManualTimeProvider clock = new();
-        MemoryObjectStore store = new() { Clock = clock };
+        HookedObjectStore store = new() { Clock = clock };
         CheckpointFiles files = new(store, "backups/");
         List<CheckpointName> made = [];
         foreach ((long number, int error) in ((long, int)[])[(1, 0), (2, days), (3, 0), (1_000_000_001, 0)])

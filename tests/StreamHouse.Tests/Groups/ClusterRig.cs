@@ -26,7 +26,7 @@ internal sealed class ClusterRig : IAsyncDisposable
     private readonly BrokerMetrics _metrics = new();
     private readonly List<ClusterProcess> _processes = [];
 
-    public MemoryObjectStore Objects { get; } = new();
+    public HookedObjectStore Objects { get; } = new();
 
     /// <summary>The metadata without injected faults.</summary>
     public required SqlMetadataStore Store { get; init; }

@@ -25,7 +25,7 @@ public sealed class PinnedFetchTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _rig = await ListenerRig.StartAsync(broker: EngineRig.Options with { Tail = new() { RetainedBytesMax = 0 } });
-        (_rig.Engine.Objects.Pinned, _rig.Engine.Objects.Stored.IsLocal) = (_files, true);
+        (_rig.Engine.Stored.Pinned, _rig.Engine.Stored.IsLocal) = (_files, true);
         _topic = await _rig.CreateTopicAsync(partitions: Partitions);
         for (int offset = 0; offset < Batches; offset++)
         {

@@ -15,6 +15,10 @@ internal sealed class RawClient : IDisposable
 
     private readonly TcpClient _tcp = new() { NoDelay = true };
     private Stream _stream = null!;
+    private string _clientId = "raw";
+
+    // Far above the numbers that tests give their own requests.
+    private int _correlationId = 1_000_000;
 
     public Socket Socket => _tcp.Client;
 
@@ -31,11 +35,19 @@ internal sealed class RawClient : IDisposable
         return client;
     }
 
-    public static byte[] Frame<TRequest>(TRequest request, short version, int correlationId)
+    public static RawClient Connect(IPEndPoint server, string clientId)
+    {
+        RawClient client = new() { _clientId = clientId };
+        client._tcp.Connect(server);
+        client._stream = client._tcp.GetStream();
+        return client;
+    }
+
+    public static byte[] Frame<TRequest>(TRequest request, short version, int correlationId, string clientId = "raw")
         where TRequest : IKafkaMessage<TRequest>
     {
         using KafkaBuffer buffer = new();
-        KafkaFrame.WriteRequest(buffer, version, correlationId, "raw", request);
+        KafkaFrame.WriteRequest(buffer, version, correlationId, clientId, request);
         return buffer.WrittenSpan.ToArray();
     }
 
@@ -71,7 +83,11 @@ internal sealed class RawClient : IDisposable
     public async Task SendAsync(ReadOnlyMemory<byte> bytes) => await _stream.WriteAsync(bytes);
 
     public Task SendAsync<TRequest>(TRequest request, short version, int correlationId)
-        where TRequest : IKafkaMessage<TRequest> => SendAsync(Frame(request, version, correlationId));
+        where TRequest : IKafkaMessage<TRequest> => SendAsync(Frame(request, version, correlationId, _clientId));
+
+    /// <summary>Sends a request whose response <see cref="ReadAsync"/> reads.</summary>
+    public Task SendAsync<TRequest>(TRequest request, short version)
+        where TRequest : IKafkaMessage<TRequest> => SendAsync(request, version, ++_correlationId);
 
     /// <summary>Sends a request, and waits until the server has begun it. The server begins all received requests before it responds.</summary>
     public async Task BeginAsync(byte[] request)
@@ -97,9 +113,16 @@ internal sealed class RawClient : IDisposable
         where TRequest : IKafkaMessage<TRequest>
         where TResponse : IKafkaMessage<TResponse>
     {
-        await SendAsync(request, version, 77);
+        await SendAsync(request, version);
+        return await ReadAsync<TResponse>(version);
+    }
+
+    /// <summary>Reads the response to the latest request that the client has numbered itself.</summary>
+    public async Task<TResponse> ReadAsync<TResponse>(short version)
+        where TResponse : IKafkaMessage<TResponse>
+    {
         (int correlationId, TResponse response) = await ReceiveAsync<TResponse>(version);
-        correlationId.ShouldBe(77);
+        correlationId.ShouldBe(_correlationId);
         return response;
     }
 

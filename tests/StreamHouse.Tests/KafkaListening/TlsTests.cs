@@ -1,6 +1,4 @@
 using System.Net.Security;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
@@ -11,10 +9,8 @@ using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.KafkaListening;
 
-public sealed class TlsTests : IDisposable
+public sealed class TlsTests : FolderTest
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("kafka-tls").FullName;
-
     [Fact]
     public async Task Produce_and_fetch_work_inside_TLS()
     {
@@ -115,12 +111,10 @@ public sealed class TlsTests : IDisposable
     [Fact]
     public void Certificate_that_cannot_be_read_stops_the_start()
     {
-        string missing = Path.Combine(_folder, "missing.pem");
+        string missing = Path.Combine(Folder, "missing.pem");
 
         Should.Throw<StartupException>(() => Open(missing, "")).Message.ShouldContain(missing);
     }
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     private static async Task<Stream> SecureAsync(Stream plain)
     {
@@ -133,13 +127,8 @@ public sealed class TlsTests : IDisposable
 
     private ListenerTls CreateTls()
     {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        CertificateRequest request = new("CN=localhost", key, HashAlgorithmName.SHA256);
-        using X509Certificate2 certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
-        string certificatePath = Path.Combine(_folder, "cert.pem");
-        string keyPath = Path.Combine(_folder, "key.pem");
-        File.WriteAllText(certificatePath, certificate.ExportCertificatePem());
-        File.WriteAllText(keyPath, key.ExportPkcs8PrivateKeyPem());
-        return Open(certificatePath, keyPath);
+        using TestAuthority authority = new(Folder, "authority");
+        (string certificate, string key) = authority.Issue("localhost");
+        return Open(certificate, key);
     }
 }

@@ -27,7 +27,7 @@ internal sealed class SharedRig : IAsyncDisposable
 
     public ManualTimeProvider Time { get; }
 
-    public FaultyObjectStore Objects { get; } = new(new MemoryObjectStore());
+    public FaultyObjectStore Objects { get; } = new(new HookedObjectStore());
 
     public LogLines Log { get; } = new() { LevelMin = LogLevel.Debug };
 

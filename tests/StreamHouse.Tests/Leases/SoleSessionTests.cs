@@ -20,7 +20,7 @@ public sealed class SoleSessionTests : IDisposable
 
     private readonly ManualTimeProvider _time = new();
     private readonly BrokerMetrics _metrics = new();
-    private readonly MemoryObjectStore _objects = new();
+    private readonly HookedObjectStore _objects = new();
     private readonly Stack<IAsyncDisposable> _started = [];
     private FaultyMetadata _metadata = null!;
 
@@ -123,7 +123,7 @@ public sealed class SoleSessionTests : IDisposable
     }
 
     private BrokerPorts Ports() => new(
-        (IMetadataStore)(object)_metadata, _objects, new MemoryLogDevice { RunsAtOnce = true }, _time,
+        (IMetadataStore)(object)_metadata, _objects, new SteppedLogDevice { RunsAtOnce = true }, _time,
         new SystemRandomSource(), _metrics, new LogLines());
 
     private Task AdvanceAsync(TimeSpan time) => Task.Delay(time, _time, Ct);

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using StreamHouse.Broker;
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Lifecycle;
 using StreamHouse.Broker.Metadata;
@@ -9,6 +8,7 @@ using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Storage.Metadata;
+using StreamHouse.Tests.NodeLogs;
 using StreamHouse.Tests.Objects;
 using StreamHouse.Tests.Segments;
 using StreamHouse.Tests.Support;
@@ -35,7 +35,7 @@ internal sealed class LifecycleRig : IAsyncDisposable
 
     public SqlMetadataStore Metadata { get; }
 
-    public MemoryObjectStore Objects { get; } = new();
+    public HookedObjectStore Objects { get; } = new();
 
     public ManualTimeProvider Clock { get; }
 
@@ -64,7 +64,8 @@ internal sealed class LifecycleRig : IAsyncDisposable
 
     /// <param name="clock">The process's clock; null to share the stores' clock.</param>
     public ObjectCollector NewCollector(TimeProvider? clock = null) =>
-        new(SegmentWorld.Cluster, Metadata, Objects, Options, clock ?? Clock, new SeededRandom(), _metrics, new Logger<ObjectCollector>(Log))
+        new(SegmentWorld.Cluster, Metadata, Objects, Options, clock ?? Clock, new LogRig.SeededRandom(new(1)), _metrics,
+            new Logger<ObjectCollector>(Log))
         {
             Pause = (time, _) =>
             {
@@ -162,12 +163,5 @@ internal sealed class LifecycleRig : IAsyncDisposable
     {
         _metrics.Dispose();
         return Metadata.DisposeAsync();
-    }
-
-    private sealed class SeededRandom : IRandomSource
-    {
-        private readonly Random _random = new(1);
-
-        public void Fill(Span<byte> destination) => _random.NextBytes(destination);
     }
 }

@@ -6,11 +6,9 @@ using StreamHouse.Services.Settings;
 
 namespace StreamHouse.Tests.Links;
 
-public sealed class LinkSettingsTests : IDisposable
+public sealed class LinkSettingsTests : FolderTest
 {
     private const string Password = "very-secret";
-
-    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-links-").FullName;
 
     [Fact]
     public void File_variables_and_command_line_complete_one_link()
@@ -104,7 +102,7 @@ public sealed class LinkSettingsTests : IDisposable
     [Fact]
     public void A_registry_gets_its_password_without_TLS_only_if_a_setting_accepts_that()
     {
-        string path = Path.Combine(_folder, "password");
+        string path = Path.Combine(Folder, "password");
         File.WriteAllText(path, Password);
         SourceOptions link = new() { Address = "a:1", Registry = "http://a:2", RegistryUser = "me", RegistryPasswordPath = path };
 
@@ -118,11 +116,9 @@ public sealed class LinkSettingsTests : IDisposable
     public void A_misspelled_variable_is_a_warning() =>
         Read("{}", new() { ["STREAMHOUSE_LINKS__EAST__ADRESS"] = "a:1" }).Warnings.ShouldHaveSingleItem().ShouldContain("EAST__ADRESS");
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
-
     private ServerSettings Read(string file, Hashtable environment, params string[] assignments)
     {
-        string path = Path.Combine(_folder, "streamhouse.json");
+        string path = Path.Combine(Folder, "streamhouse.json");
         File.WriteAllText(path, file);
         SettingValues values = new(StandardFeatures.Settings);
         values.AddFile(path);

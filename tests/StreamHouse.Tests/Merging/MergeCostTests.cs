@@ -43,7 +43,7 @@ public sealed class MergeCostTests
     {
         await using EngineRig rig = await EngineRig.StartAsync(Together(retainedBytes: 16 << 20));
         TopicDescription topic = await rig.CreateTopicAsync("t", 8, Durability.Object);
-        int gets = rig.Objects.Stored.Reads;
+        int gets = rig.Stored.Reads;
 
         for (int round = 0; round < 9; round++)
         {
@@ -52,7 +52,7 @@ public sealed class MergeCostTests
 
         // The ninth upload starts the merge, perhaps before its own commit.
         await Eventually.TrueAsync(async () => (await rig.RowsAsync(topic, 7))[0].EndOffset >= 7);
-        rig.Objects.Stored.Reads.ShouldBe(gets);
+        rig.Stored.Reads.ShouldBe(gets);
         await rig.CollectAsync();
         await rig.RestartAsync();
         (await rig.ReadAllAsync(topic, 0, 7)).Select(record => record[^1]).ShouldBe("abcdefghi");
@@ -67,11 +67,11 @@ public sealed class MergeCostTests
         {
             await UploadAsync(rig, topic, _ => new string((char)('a' + round), 120_000));
         }
-        int gets = rig.Objects.Stored.Reads;
+        int gets = rig.Stored.Reads;
 
         await rig.MergeAsync();
 
-        (rig.Objects.Stored.Reads - gets).ShouldBe(2);
+        (rig.Stored.Reads - gets).ShouldBe(2);
         await rig.CollectAsync();
         (await rig.ReadAllAsync(topic, 0, 7)).Select(record => record[^1]).ShouldBe("abc");
     }
@@ -85,11 +85,11 @@ public sealed class MergeCostTests
         {
             await UploadAsync(rig, topic, partition => partition is 0 or 3 ? Large : $"{partition}-{round}");
         }
-        int gets = rig.Objects.Stored.Reads;
+        int gets = rig.Stored.Reads;
 
         await rig.MergeAsync();
 
-        rig.Objects.Stored.Reads.ShouldBe(gets);
+        rig.Stored.Reads.ShouldBe(gets);
         (await rig.EndsAsync(topic)).ShouldBe([1, 2, 3, 4]);
         foreach (int quiet in (int[])[1, 2, 4])
         {

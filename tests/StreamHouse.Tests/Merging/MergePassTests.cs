@@ -73,7 +73,7 @@ public sealed class MergePassTests
         await using EngineRig rig = await EngineRig.StartAsync(ByHand);
         TopicDescription topic = await rig.CreateTopicAsync("t", 1, Durability.Object);
         await rig.FillAsync(topic, 10);
-        await rig.Objects.Stored.DeleteAsync((await rig.RowsAsync(topic))[6].Key, Ct);
+        await rig.Stored.DeleteAsync((await rig.RowsAsync(topic))[6].Key, Ct);
         await rig.RestartAsync();
 
         await rig.MergeAsync();
@@ -92,14 +92,14 @@ public sealed class MergePassTests
         await rig.FillAsync(other, 10);
         SegmentRow refused = (await rig.RowsAsync(topic))[6];
         await rig.RestartAsync();
-        rig.Objects.Stored.BeforeRead = (key, _) => key == refused.Key ? throw new ObjectStoreException("403") : Task.CompletedTask;
+        rig.Stored.BeforeRead = (key, _) => key == refused.Key ? throw new ObjectStoreException("403") : Task.CompletedTask;
 
         await rig.MergeAsync();
 
         (await rig.EndsAsync(other)).ShouldBe([9, 10]);
         (await rig.EndsAsync(topic)).ShouldBe([6, 7, 9, 10]);
 
-        rig.Objects.Stored.BeforeRead = null;
+        rig.Stored.BeforeRead = null;
         await rig.FillAsync(topic, 2);
         await rig.MergeAsync();
         await rig.CollectAsync();
@@ -114,12 +114,12 @@ public sealed class MergePassTests
         await using EngineRig rig = await EngineRig.StartAsync(ByHand);
         await rig.FillAsync(await rig.CreateTopicAsync("t", 1, Durability.Object), 60);
         await rig.RestartAsync();
-        int gets = rig.Objects.Stored.Reads;
-        rig.Objects.Stored.BeforeRead = (_, _) => throw new ObjectStoreException("503");
+        int gets = rig.Stored.Reads;
+        rig.Stored.BeforeRead = (_, _) => throw new ObjectStoreException("503");
 
         await Should.ThrowAsync<ObjectStoreException>(rig.MergeAsync);
 
-        (rig.Objects.Stored.Reads - gets).ShouldBeLessThan(30);
+        (rig.Stored.Reads - gets).ShouldBeLessThan(30);
     }
 
     [Fact]

@@ -46,7 +46,7 @@ internal static class MergeRig
     {
         foreach (PendingObject replaced in await rig.Store.ListPendingDeletesAsync(-TimeSpan.FromHours(1), 10_000, CancellationToken.None))
         {
-            await rig.Objects.Stored.DeleteAsync(replaced.Key, CancellationToken.None);
+            await rig.Stored.DeleteAsync(replaced.Key, CancellationToken.None);
         }
     }
 }

@@ -16,11 +16,11 @@ public sealed class MergerTests
         await using EngineRig rig = await EngineRig.StartAsync(ByHand);
         TopicDescription topic = await rig.CreateTopicAsync("t", 3, Durability.Object);
         await rig.FillAsync(topic, 20);
-        (int gets, int puts) = (rig.Objects.Stored.Reads, rig.Objects.Puts);
+        (int gets, int puts) = (rig.Stored.Reads, rig.Objects.Puts);
 
         await rig.MergeAsync();
 
-        (rig.Objects.Stored.Reads, rig.Objects.Puts).ShouldBe((gets, puts + 1));
+        (rig.Stored.Reads, rig.Objects.Puts).ShouldBe((gets, puts + 1));
         await rig.CollectAsync();
         rig.Segments().Count.ShouldBeLessThanOrEqualTo(4);
         for (int partition = 0; partition < 3; partition++)
@@ -43,7 +43,7 @@ public sealed class MergerTests
         }
 
         (await rig.EndsAsync(topic)).ShouldBe([14, 29, 44, 59, 60]);
-        rig.Segments().Sum(key => rig.Objects.Stored[key].AsSpan().Count("round 0."u8)).ShouldBe(3 * 5);
+        rig.Segments().Sum(key => rig.Stored[key].AsSpan().Count("round 0."u8)).ShouldBe(3 * 5);
     }
 
     [Fact]
@@ -71,12 +71,12 @@ public sealed class MergerTests
         TopicDescription topic = await rig.CreateTopicAsync("t", 8, Durability.Object);
         await rig.FillAsync(topic, 10);
         await rig.RestartAsync();
-        (int gets, int objects) = (rig.Objects.Stored.Reads, rig.Segments().Count);
+        (int gets, int objects) = (rig.Stored.Reads, rig.Segments().Count);
 
         await rig.MergeAsync();
 
         (await rig.EndsAsync(topic)).ShouldBe([9, 10]);
-        (rig.Objects.Stored.Reads - gets).ShouldBeLessThanOrEqualTo(objects);
+        (rig.Stored.Reads - gets).ShouldBeLessThanOrEqualTo(objects);
         rig.Metadata.OnCall = name => name.ShouldNotContain("Slices");
         await rig.MergeAsync();
     }
@@ -161,10 +161,10 @@ public sealed class MergerTests
         TopicDescription topic = await rig.CreateTopicAsync("t", 1, Durability.Object);
         await rig.FillAsync(topic, 10);
         SegmentRow row = (await rig.RowsAsync(topic))[1];
-        byte[] bytes = rig.Objects.Stored[row.Key];
+        byte[] bytes = rig.Stored[row.Key];
         bytes[row.Position + row.Length - 2] ^= 1;
-        rig.Objects.Stored[row.Key] = damage == "cut" ? bytes[..100] : bytes;
-        await (damage == "missing" ? rig.Objects.Stored.DeleteAsync(row.Key, Ct) : Task.CompletedTask);
+        rig.Stored[row.Key] = damage == "cut" ? bytes[..100] : bytes;
+        await (damage == "missing" ? rig.Stored.DeleteAsync(row.Key, Ct) : Task.CompletedTask);
         await rig.RestartAsync();
 
         await rig.MergeAsync();

@@ -139,7 +139,7 @@ public sealed class ReclaimerTests
         await using EngineRig rig = await EngineRig.StartAsync(ByHand);
         (TopicDescription large, TopicDescription quiet) = await ShareAsync(rig, Large, uploads: 2);
         SegmentRow damaged = (await rig.RowsAsync(quiet))[0];
-        rig.Objects.Stored[damaged.Key][damaged.Position + damaged.Length - 2] ^= 1;
+        rig.Stored[damaged.Key][damaged.Position + damaged.Length - 2] ^= 1;
         await DeleteAsync(rig, large);
 
         await FreeAsync(rig);
@@ -275,7 +275,7 @@ public sealed class ReclaimerTests
     {
         await using EngineRig rig = await EngineRig.StartAsync(ByHand);
         (TopicDescription large, TopicDescription quiet) = await ShareAsync(rig, Large, uploads: 5);
-        rig.Objects.Stored.BytesMax = StoredBytes(rig) + 20_000;
+        rig.Stored.BytesMax = StoredBytes(rig) + 20_000;
         await rig.AppendAsync(quiet, Large);
         rig.Broker.Uploads.Flush();
         await OneThread.PassAsync(10_000);
@@ -299,7 +299,7 @@ public sealed class ReclaimerTests
             await rig.AppendAsync(gone, "v");
             await rig.TierAsync(gone);
         }
-        rig.Objects.Stored.BytesMax = StoredBytes(rig) + 20_000;
+        rig.Stored.BytesMax = StoredBytes(rig) + 20_000;
         await rig.AppendAsync(next, Large);
         rig.Broker.Uploads.Flush();
 
@@ -330,7 +330,7 @@ public sealed class ReclaimerTests
     public void Deleted_objects_go_early_only_if_they_would_fill_the_store(long storeBytes, bool keepsAll) => OneThread.Simulate(async () =>
     {
         await using EngineRig rig = await EngineRig.StartAsync(ByHand);
-        (rig.Objects.Stored.BytesMax, rig.Objects.Stored.KnowsRoom) = (storeBytes, true);
+        (rig.Stored.BytesMax, rig.Stored.KnowsRoom) = (storeBytes, true);
         const int Uploads = 50;
 
         for (int i = 0; i < Uploads; i++)
@@ -432,10 +432,10 @@ public sealed class ReclaimerTests
         await rig.CollectAsync();
     }
 
-    private static long StoredBytes(EngineRig rig) => rig.Segments().Sum(key => (long)rig.Objects.Stored[key].Length);
+    private static long StoredBytes(EngineRig rig) => rig.Segments().Sum(key => (long)rig.Stored[key].Length);
 
     private static bool Has(EngineRig rig, string text) =>
-        rig.Segments().Any(key => rig.Objects.Stored[key].AsSpan().IndexOf(Encoding.UTF8.GetBytes(text)) >= 0);
+        rig.Segments().Any(key => rig.Stored[key].AsSpan().IndexOf(Encoding.UTF8.GetBytes(text)) >= 0);
 
     private static async Task<bool> LogHasAsync(EngineRig rig, string text)
     {

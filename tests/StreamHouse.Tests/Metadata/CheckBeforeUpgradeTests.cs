@@ -15,7 +15,7 @@ public sealed class CheckBeforeUpgradeTests
     {
         using TemporaryMetadataFile file = new();
         SqliteOptions options = file.Options;
-        MemoryObjectStore objects = new();
+        HookedObjectStore objects = new();
         await using (SqlMetadataStore store = await SqlMetadataStore.OpenSqliteAsync(options, TimeProvider.System, Ct))
         {
             (Guid cluster, _) = await store.GetOrCreateClusterAsync(Guid.NewGuid(), Ct);

@@ -7,12 +7,8 @@ using StreamHouse.Storage.Objects;
 namespace StreamHouse.Tests.Metadata;
 
 /// <summary>The check of a SQLite file that a crash has left, or that comes from a backup.</summary>
-public sealed class DatabaseCheckTests : IDisposable
+public sealed class DatabaseCheckTests : FolderTest
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-check-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
-
     [Fact]
     public async Task The_log_that_a_crash_has_left_is_read_and_stays()
     {
@@ -50,7 +46,7 @@ public sealed class DatabaseCheckTests : IDisposable
             session.Execute("UPDATE cluster SET milestone = 2");
             session.Execute("DELETE FROM schema_version WHERE version >= @first", ("@first", (long)Migrations.WithOwner));
         }
-        using FolderObjectStore objects = new(new FolderStoreOptions { Path = Path.Combine(_folder, "objects") });
+        using FolderObjectStore objects = new(new FolderStoreOptions { Path = Path.Combine(Folder, "objects") });
         await ClusterMarker.VerifyOrCreateAsync(objects, cluster, manifestHasObjects: false, allowOtherClusters: false, DateTimeOffset.UnixEpoch, Ct);
         await objects.PutAsync(SegmentKeys.Milestone(cluster, stored), ["{}"u8.ToArray()], Ct);
 
@@ -61,5 +57,5 @@ public sealed class DatabaseCheckTests : IDisposable
         finding.Advice.Contains("AcceptOldMetadata", StringComparison.Ordinal).ShouldBe(stored > 2);
     }
 
-    private SqliteOptions Named(string file) => new() { Path = Path.Combine(_folder, file) };
+    private SqliteOptions Named(string file) => new() { Path = Path.Combine(Folder, file) };
 }

@@ -6,13 +6,9 @@ using StreamHouse.Storage.Files;
 
 namespace StreamHouse.Tests.Metadata;
 
-public sealed class DiskReserveTests : IDisposable
+public sealed class DiskReserveTests : FolderTest
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-reserve-").FullName;
-
-    private string Path => System.IO.Path.Combine(_folder, "metadata.db-reserve");
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    private string Path => System.IO.Path.Combine(Folder, "metadata.db-reserve");
 
     [Fact]
     public void A_deleted_reserve_has_nothing_to_give_and_is_filled_again()

@@ -8,15 +8,11 @@ using StreamHouse.Storage.Metadata.Sqlite;
 namespace StreamHouse.Tests.Metadata;
 
 /// <summary>A flipped bit in the metadata file of a single server or of a voter.</summary>
-public sealed class PageChecksumTests : IDisposable
+public sealed class PageChecksumTests : FolderTest
 {
     // The value fills several pages, and its mark lies in one of the middle.
     private const string Fill = "CREATE TABLE t (v text); INSERT INTO t VALUES (hex(zeroblob(5000)) || 'mark' || hex(zeroblob(5000)))";
     private const string Find = "SELECT instr(v, 'mark') FROM t";
-
-    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-pages-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
     public async Task What_a_crash_has_left_survives_another_programs_checkpoint_but_a_flipped_bit_is_refused()
@@ -147,7 +143,7 @@ public sealed class PageChecksumTests : IDisposable
         (await file.ReadAsync(s => s.Scalar("SELECT v FROM c"), Ct)).ShouldBe(2);
     }
 
-    private string PathOf(string name) => Path.Combine(_folder, $"{name}.db");
+    private string PathOf(string name) => Path.Combine(Folder, $"{name}.db");
 
     private SqliteMetadataFile Open(string name) => new(options: new() { Path = PathOf(name) }, TimeProvider.System);
 

@@ -221,7 +221,7 @@ public sealed class SqliteFileTests : IDisposable
             await using SqlMetadataStore store =
                 await SqlMetadataStore.OpenSqliteAsync(new SqliteOptions { Path = Path.Combine(folder, "metadata.db") }, TimeProvider.System, Ct);
             await store.CreateTopicAsync(Topic("before"), Ct);
-            Fill(ballast);
+            SmallDisk.Fill(ballast);
 
             BrokerException full = await Should.ThrowAsync<BrokerException>(async () =>
             {
@@ -358,20 +358,4 @@ public sealed class SqliteFileTests : IDisposable
 
     private static TopicDescription Topic(string name) =>
         new(new TopicId(Guid.NewGuid()), name, 1, Durability.Local, TopicConfig.Default, DateTimeOffset.UnixEpoch);
-
-    private static void Fill(string path)
-    {
-        using FileStream file = new(path, FileMode.Create, FileAccess.Write, FileShare.None, 0);
-        try
-        {
-            while (true)
-            {
-                file.Write(new byte[4096]);
-            }
-        }
-        catch (IOException)
-        {
-            // The disk is full, as intended.
-        }
-    }
 }

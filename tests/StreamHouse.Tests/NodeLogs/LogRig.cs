@@ -8,22 +8,22 @@ using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.NodeLogs;
 
-/// <summary>Runs a node log on a <see cref="MemoryLogDevice"/> and the test's thread, and records its calls.</summary>
+/// <summary>Runs a node log on a <see cref="SteppedLogDevice"/> and the test's thread, and records its calls.</summary>
 internal sealed class LogRig
 {
     public static readonly Guid ClusterId = Guid.Parse("11111111-2222-3333-4444-555555555555");
 
     private readonly Random _random;
 
-    public LogRig(MemoryLogDevice? device = null, int seed = 1)
+    public LogRig(SteppedLogDevice? device = null, int seed = 1)
     {
         // The test runner's synchronization context would resume the log on other threads.
         SynchronizationContext.SetSynchronizationContext(null);
-        Device = device ?? new MemoryLogDevice();
+        Device = device ?? new SteppedLogDevice();
         _random = new Random(seed);
     }
 
-    public MemoryLogDevice Device { get; }
+    public SteppedLogDevice Device { get; }
 
     public NodeLogOptions Options { get; set; } = new() { FileBytes = 256 << 10, FrameBytesMax = 64 << 10 };
 
@@ -100,7 +100,7 @@ internal sealed class LogRig
     }
 
     /// <summary>Recovers the log from a copy of the disk, as a new process would.</summary>
-    public LogRig Reopen(MemoryLogDevice? device = null)
+    public LogRig Reopen(SteppedLogDevice? device = null)
     {
         var rig = new LogRig(device ?? Device.Copy(), _random.Next()) { Options = Options, RecoveredBytesMax = RecoveredBytesMax };
         foreach ((long group, KnownGroup known) in Groups)

@@ -17,7 +17,7 @@ public class NodeLogCrashTests
     private static void RunLives(int seed)
     {
         var random = new Random(seed);
-        var device = new MemoryLogDevice();
+        var device = new SteppedLogDevice();
         var appended = new Dictionary<long, List<LogRig.TestEntry>>();
         var durable = new Dictionary<long, int>();
         var tiered = new Dictionary<long, int>();

@@ -18,7 +18,7 @@ public class NodeLogFilesTests
     {
         FillFiles(3);
         string missing = _rig.Device.LogNames.ElementAt(index);
-        MemoryLogDevice disk = _rig.Device.Copy();
+        SteppedLogDevice disk = _rig.Device.Copy();
         disk.Files.Remove(missing);
         ShouldRefuse(disk, $"{missing} is missing");
     }
@@ -27,7 +27,7 @@ public class NodeLogFilesTests
     public void A_log_without_any_file_is_refused()
     {
         FillFiles(1);
-        MemoryLogDevice disk = _rig.Device.Copy();
+        SteppedLogDevice disk = _rig.Device.Copy();
         foreach (string name in disk.LogNames.ToList())
         {
             disk.Files.Remove(name);
@@ -49,7 +49,7 @@ public class NodeLogFilesTests
         _rig.Append(1, 1_001, 100);
         _rig.Device.Pump();
         FillFiles(3);
-        MemoryLogDevice disk = _rig.Device.Copy();
+        SteppedLogDevice disk = _rig.Device.Copy();
         disk.Files[name] = old;
         ShouldRefuse(disk, name);
     }
@@ -63,7 +63,7 @@ public class NodeLogFilesTests
         byte[] old = [.. _rig.Device.Files[name]];
         _rig.Append(1, 1, 100);
         _rig.Device.Pump();
-        MemoryLogDevice disk = _rig.Device.Copy();
+        SteppedLogDevice disk = _rig.Device.Copy();
         disk.Files[name] = old;
         ShouldRefuse(disk, "old copy");
     }
@@ -72,7 +72,7 @@ public class NodeLogFilesTests
     public void Two_swapped_files_are_named()
     {
         FillFiles(2);
-        MemoryLogDevice disk = _rig.Device.Copy();
+        SteppedLogDevice disk = _rig.Device.Copy();
         string[] names = [.. disk.LogNames.Take(2)];
         (disk.Files[names[0]], disk.Files[names[1]]) = (disk.Files[names[1]], disk.Files[names[0]]);
         ShouldRefuse(disk, names[0]);
@@ -83,7 +83,7 @@ public class NodeLogFilesTests
     {
         FillFiles(1);
         string name = _rig.Device.LogNames.First();
-        MemoryLogDevice disk = _rig.Device.Copy();
+        SteppedLogDevice disk = _rig.Device.Copy();
         disk.Files[name] = disk.Files[name][..^8192];
         ShouldRefuse(disk, "was truncated");
     }
@@ -93,7 +93,7 @@ public class NodeLogFilesTests
     {
         LogRig.TestEntry entry = _rig.Append(1, 0, 100);
         _rig.Device.Pump();
-        MemoryLogDevice disk = _rig.Device.Copy();
+        SteppedLogDevice disk = _rig.Device.Copy();
         disk.Files.Remove("ledger");
         ShouldRefuse(disk, "\"ledger\" is missing");
 
@@ -111,7 +111,7 @@ public class NodeLogFilesTests
     {
         LogRig.TestEntry entry = _rig.Append(1, 0, 100);
         _rig.Device.Pump();
-        MemoryLogDevice disk = _rig.Device.Copy();
+        SteppedLogDevice disk = _rig.Device.Copy();
         disk.Files["ledger"].AsSpan(8192).Fill(0xAB);
         _rig.Reopen(disk).ShouldHaveRecovered(entry);
     }
@@ -123,7 +123,7 @@ public class NodeLogFilesTests
         _rig.Durable.Count.ShouldBe(10);
         foreach (int block in (int[])[0, 4096])
         {
-            MemoryLogDevice disk = _rig.Device.Copy();
+            SteppedLogDevice disk = _rig.Device.Copy();
             disk.Files["ledger"].AsSpan(block, 512).Fill(0xAB);
             _rig.Reopen(disk).ShouldHaveRecovered([.. _rig.Durable]);
         }
@@ -152,9 +152,9 @@ public class NodeLogFilesTests
         }
     }
 
-    private void ShouldRefuse(MemoryLogDevice disk, string message)
+    private void ShouldRefuse(SteppedLogDevice disk, string message)
     {
-        MemoryLogDevice looked = disk.Copy();
+        SteppedLogDevice looked = disk.Copy();
         BrokerException refused = Should.Throw<BrokerException>(() => _rig.Reopen(disk));
         refused.Code.ShouldBe(BrokerErrorCode.DataDamaged);
         refused.Message.ShouldContain(message);
@@ -163,7 +163,7 @@ public class NodeLogFilesTests
     }
 
     /// <summary>Reads the log as <c>streamctl wal verify</c> does. Returns the fault that it finds.</summary>
-    private static string Verify(MemoryLogDevice disk)
+    private static string Verify(SteppedLogDevice disk)
     {
         async Task<string> ReadAsync()
         {

@@ -38,7 +38,7 @@ public class NodeLogFormatTests
     [Fact]
     public void A_frame_has_these_bytes()
     {
-        var builder = new FrameBuilder(new MemoryLogDevice(), 8192);
+        var builder = new FrameBuilder(new SteppedLogDevice(), 8192);
         builder.Start(3);
         builder.AddEntry(group: 7, epoch: 2, index: 9, baseOffset: 1000, count: 4, batch: [0xAA, 0xBB, 0xCC]);
         builder.TryAddTrimHint(group: 8, endOffset: 77).ShouldBeTrue();
@@ -64,7 +64,7 @@ public class NodeLogFormatTests
         rig.Device.Pump();
         rig.Append(7, 3, 10, epoch: 2);
         rig.FallIdle();
-        MemoryLogDevice good = rig.Device.Copy();
+        SteppedLogDevice good = rig.Device.Copy();
         (NodeLogInspector inspector, List<NodeLogFrameInfo> frames) = Inspect(good);
         inspector.Files.Select(f => f.Name).ShouldBe(rig.Device.LogNames);
         inspector.Files.ShouldAllBe(f => f.NodeLogId == rig.Log.Id && f.ClusterId == LogRig.ClusterId && !f.IsVoid);
@@ -78,7 +78,7 @@ public class NodeLogFormatTests
         good.Journal.ShouldBeEmpty();
         await inspector.DisposeAsync();
 
-        MemoryLogDevice bad = rig.Device.Copy();
+        SteppedLogDevice bad = rig.Device.Copy();
         bad.Files[frames[2].File][frames[2].Offset + 45] ^= 1;
         (inspector, frames) = Inspect(bad);
         frames.Count.ShouldBe(2);
@@ -88,7 +88,7 @@ public class NodeLogFormatTests
         await inspector.DisposeAsync();
     }
 
-    private static (NodeLogInspector Inspector, List<NodeLogFrameInfo> Frames) Inspect(MemoryLogDevice device)
+    private static (NodeLogInspector Inspector, List<NodeLogFrameInfo> Frames) Inspect(SteppedLogDevice device)
     {
         NodeLogInspector inspector = device.Run(NodeLogInspector.OpenAsync(device, CancellationToken.None));
         var frames = new List<NodeLogFrameInfo>();

@@ -15,7 +15,7 @@ public class NodeLogRecoveryTests
         var a = rig.Append(1, 0, 700);
         rig.Device.Pump();
         string name = rig.Device.LogNames.First();
-        MemoryLogDevice before = rig.Device.Copy();
+        SteppedLogDevice before = rig.Device.Copy();
         var b = rig.Append(1, 1, 3000);
         rig.Device.Pump();
         byte[] after = rig.Device.Files[name];
@@ -48,13 +48,13 @@ public class NodeLogRecoveryTests
         long position = rig.Device.Writes[^3].Position;
         for (int at = 0; at < 40 + 41 + 300; at++)
         {
-            MemoryLogDevice device = rig.Device.Copy();
+            SteppedLogDevice device = rig.Device.Copy();
             device.Files[name][position + at] ^= (byte)(1 << (at % 8));
             using var scan = new ScanResult(device);
             scan.Verdict.ShouldBe(NodeLogVerdict.Corrupt, $"byte {at}");
         }
 
-        MemoryLogDevice damaged = rig.Device.Copy();
+        SteppedLogDevice damaged = rig.Device.Copy();
         damaged.Files[name][position + 100] ^= 1;
         var error = Should.Throw<BrokerException>(() => rig.Reopen(damaged));
         error.Code.ShouldBe(BrokerErrorCode.DataDamaged);
@@ -72,7 +72,7 @@ public class NodeLogRecoveryTests
         long position = rig.Device.Writes[^1].Position;
         string name = rig.Device.LogNames.First();
 
-        MemoryLogDevice early = rig.Device.Copy();
+        SteppedLogDevice early = rig.Device.Copy();
         early.Files[name][position + 50] ^= 1;
         Should.Throw<BrokerException>(() => rig.Reopen(early.Copy())).Message.ShouldContain(name);
 
@@ -81,7 +81,7 @@ public class NodeLogRecoveryTests
         rig.Reopen(early).ShouldHaveRecovered();
 
         rig.FallIdle();
-        MemoryLogDevice late = rig.Device.Copy();
+        SteppedLogDevice late = rig.Device.Copy();
         late.Files[name][position + 50] ^= 1;
         late.Files["ledger"].AsSpan(2 * Block).Clear();
         Should.Throw<BrokerException>(() => rig.Reopen(late)).Message.ShouldContain(name);
@@ -98,7 +98,7 @@ public class NodeLogRecoveryTests
             rig.Device.Pump();
         }
         (string File, long Position, int _) = rig.Device.Writes.FindLast(w => w.File == first);
-        MemoryLogDevice device = rig.Device.Copy();
+        SteppedLogDevice device = rig.Device.Copy();
         device.Files[File].AsSpan((int)Position).Clear();
         string message = Should.Throw<BrokerException>(() => rig.Reopen(device)).Message;
         message.ShouldContain(File);
@@ -117,7 +117,7 @@ public class NodeLogRecoveryTests
             rig.Device.Pump();
         }
         string old = rig.Device.LogNames.First();
-        MemoryLogDevice disk = rig.Device.Copy();
+        SteppedLogDevice disk = rig.Device.Copy();
 
         LogRig second = rig.Reopen(disk);
         second.ShouldHaveRecovered([.. entries]);
@@ -128,7 +128,7 @@ public class NodeLogRecoveryTests
         copied.ShouldBeInRange(0, published);
 
         // The old file's last frame was only in the page cache and is lost. Recovery must not report a gap.
-        MemoryLogDevice third = disk.Copy();
+        SteppedLogDevice third = disk.Copy();
         third.Files[old].AsSpan((int)rig.Device.Writes[^1].Position).Clear();
         LogRig again = rig.Reopen(third);
         again.ShouldHaveRecovered([.. entries]);
@@ -150,7 +150,7 @@ public class NodeLogRecoveryTests
         bool finished = false;
         for (int steps = 0; !finished; steps++)
         {
-            MemoryLogDevice device = rig.Device.Copy();
+            SteppedLogDevice device = rig.Device.Copy();
             var second = new LogRig(device, steps) { Options = rig.Options };
             second.Groups[1] = default;
             Task<NodeLogRecovery> open = second.OpenAsync();
@@ -263,13 +263,13 @@ public class NodeLogRecoveryTests
         NodeLogIdentity? identity = rig.Device.Run(NodeLog.ReadIdentityAsync(rig.Device, CancellationToken.None));
         identity.ShouldBe(new NodeLogIdentity(rig.Log.Id, LogRig.ClusterId));
 
-        MemoryLogDevice newer = rig.Device.Copy();
+        SteppedLogDevice newer = rig.Device.Copy();
         newer.Files[name][7] = 9;
         string message = Should.Throw<BrokerException>(() => rig.Reopen(newer)).Message;
         message.ShouldContain("version 9");
         message.ShouldContain("version 2");
 
-        MemoryLogDevice damaged = rig.Device.Copy();
+        SteppedLogDevice damaged = rig.Device.Copy();
         damaged.Files[name][30] ^= 4;
         Should.Throw<BrokerException>(() => rig.Reopen(damaged)).Message.ShouldContain(name);
 
@@ -295,7 +295,7 @@ public class NodeLogRecoveryTests
             rig.Device.Pump();
         }
         string middle = rig.Device.LogNames.ElementAt(1);
-        MemoryLogDevice device = rig.Device.Copy();
+        SteppedLogDevice device = rig.Device.Copy();
         device.Files.Remove(middle);
         Should.Throw<BrokerException>(() => rig.Reopen(device)).Message.ShouldContain(middle);
     }

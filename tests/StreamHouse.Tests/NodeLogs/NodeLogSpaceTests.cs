@@ -60,7 +60,7 @@ public class NodeLogSpaceTests
         LogRig rig = new LogRig().Open();
         var a = rig.Append(1, 0, 100);
         rig.Device.Pump();
-        MemoryLogDevice device = rig.Device.Copy();
+        SteppedLogDevice device = rig.Device.Copy();
         device.Full = true;
         rig.Reopen(device).ShouldHaveRecovered(a);
     }

@@ -135,7 +135,7 @@ public class NodeLogTests
         rig.Durable.ShouldBe([a]);
         rig.Log.Admit(1).ShouldBe(NodeLogAdmission.Closed);
         (string file, long position, _) = rig.Device.Writes[^2];
-        MemoryLogDevice device = rig.Device.Copy();
+        SteppedLogDevice device = rig.Device.Copy();
         device.Files[file][position + 60] ^= 1;
         using var scan = new ScanResult(device);
         scan.Verdict.ShouldBe(NodeLogVerdict.Corrupt);

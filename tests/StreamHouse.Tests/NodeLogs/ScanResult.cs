@@ -8,7 +8,7 @@ internal sealed class ScanResult : IDisposable
 {
     private readonly LogScanner _scanner;
 
-    public ScanResult(MemoryLogDevice device, BufferPool? pool = null)
+    public ScanResult(SteppedLogDevice device, BufferPool? pool = null)
     {
         LogFileSet set = device.Run(LogFileSet.OpenAsync(device, CancellationToken.None));
         _scanner = new LogScanner(set, pool ?? new BufferPool(0));

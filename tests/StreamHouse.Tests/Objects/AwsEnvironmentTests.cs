@@ -5,7 +5,7 @@ using StreamHouse.Storage.Objects;
 namespace StreamHouse.Tests.Objects;
 
 /// <summary>The server and streamctl find the endpoint and the region where the AWS CLI does.</summary>
-public sealed class AwsEnvironmentTests : IDisposable
+public sealed class AwsEnvironmentTests : FolderTest
 {
     private const string Config = """
         # The default profile
@@ -34,14 +34,12 @@ public sealed class AwsEnvironmentTests : IDisposable
           endpoint_url = https://sso
         """;
 
-    private readonly string _home = Directory.CreateTempSubdirectory("streamhouse-test-").FullName;
-
     public AwsEnvironmentTests()
     {
-        Directory.CreateDirectory(Path.Join(_home, ".aws"));
-        File.WriteAllText(Path.Join(_home, ".aws/config"), Config);
-        File.WriteAllText(Path.Join(_home, ".aws/credentials"), "[keys]\nregion = keys-1\n");
-        File.WriteAllText(Path.Join(_home, "other"), "[default]\r\nregion = other-1\r\n");
+        Directory.CreateDirectory(Path.Join(Folder, ".aws"));
+        File.WriteAllText(Path.Join(Folder, ".aws/config"), Config);
+        File.WriteAllText(Path.Join(Folder, ".aws/credentials"), "[keys]\nregion = keys-1\n");
+        File.WriteAllText(Path.Join(Folder, "other"), "[default]\r\nregion = other-1\r\n");
     }
 
     [Theory]
@@ -80,17 +78,15 @@ public sealed class AwsEnvironmentTests : IDisposable
         (options.EndpointUrl, options.Region).ShouldBe((endpoint, region));
     }
 
-    public void Dispose() => Directory.Delete(_home, recursive: true);
-
     private Dictionary<string, string> Parse(string variables) =>
         new(variables.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(v => v.Split('=', 2)).ToDictionary(v => v[0], v => v[1]))
         {
-            ["HOME"] = _home, ["STREAMHOUSE_BUCKET"] = "events",
+            ["HOME"] = Folder, ["STREAMHOUSE_BUCKET"] = "events",
         };
 
     private S3StoreOptions Bind(Dictionary<string, string> environment, string json)
     {
-        string file = Path.Join(_home, "appsettings.json");
+        string file = Path.Join(Folder, "appsettings.json");
         File.WriteAllText(file, json);
         SettingValues values = new(ProgramFeatures.Settings);
         values.AddFile(file);

@@ -28,7 +28,7 @@ internal sealed class OwnerRig : IAsyncDisposable
     public static BrokerOptions Fast { get; } =
         Slow with { Lifecycle = Slow.Lifecycle with { MilestoneInterval = TimeSpan.FromMilliseconds(250) } };
 
-    public MemoryObjectStore Objects { get; } = new() { Clock = PacedClock.Instance };
+    public HookedObjectStore Objects { get; } = new() { Clock = PacedClock.Instance };
 
     public LogLines Log { get; } = new();
 
@@ -118,23 +118,7 @@ internal sealed record OwnerServer(LocalBroker Broker, FaultyMetadata Metadata)
     }
 
     /// <summary>Reads all records, as "offset:value".</summary>
-    public async Task<List<string>> ReadAsync()
-    {
-        TopicPartition partition = await FindPartitionAsync("t");
-        List<string> all = [];
-        for (long offset = 0; ;)
-        {
-            FetchRequest request = new([new FetchPartition(partition, offset, 1 << 20)], 1, 1 << 20, TimeSpan.Zero);
-            using FetchResult result = await Broker.Partitions.FetchAsync(request, Ct);
-            PartitionFetch fetch = result.Partitions[0];
-            fetch.Error.ShouldBe(BrokerErrorCode.None, fetch.Message);
-            if (fetch.Bytes == 0)
-            {
-                return all;
-            }
-            offset = EngineRig.Decode(fetch, offset, all);
-        }
-    }
+    public async Task<List<string>> ReadAsync() => await EngineRig.ReadAllAsync(Broker, await FindPartitionAsync("t"));
 
     public Task StopAsync() => Broker.StopAsync(Ct);
 

@@ -122,10 +122,10 @@ public sealed class RunningOwnerTests
         (ManualTimeProvider clock, LogLines log) = (OneThread.Clock!, new());
         await using EngineRig rig = await EngineRig.StartAsync(clock: clock, loggers: log);
         string marker = SegmentKeys.Marker(rig.Broker.Server.Status.ClusterId);
-        byte[] content = rig.Objects.Stored[marker];
-        foreach (string key in rig.Objects.Stored.Keys)
+        byte[] content = rig.Stored[marker];
+        foreach (string key in rig.Stored.Keys)
         {
-            await rig.Objects.Stored.DeleteAsync(key, Ct);
+            await rig.Stored.DeleteAsync(key, Ct);
         }
 
         clock.Advance(TimeSpan.FromSeconds(30));
@@ -136,7 +136,7 @@ public sealed class RunningOwnerTests
         report.State.ShouldNotBe(HealthState.Ready);
         report.Checks.Single(check => check.Name == "objectStore").Error.ShouldNotBeNull().ShouldContain(marker);
 
-        rig.Objects.Stored[marker] = content;
+        rig.Stored[marker] = content;
         await OneThread.UntilAsync(async () =>
         {
             clock.Advance(TimeSpan.FromSeconds(30));

@@ -5,9 +5,9 @@ using StreamHouse.Replication;
 using StreamHouse.Replication.Parking;
 using StreamHouse.Replication.Ports;
 using StreamHouse.Storage.Files;
+using StreamHouse.Testing.Resources;
 using StreamHouse.Tests.Segments;
 using StreamHouse.Tests.Support;
-using Store = StreamHouse.Testing.Resources.MemoryObjectStore;
 
 namespace StreamHouse.Tests.Parking;
 
@@ -17,8 +17,8 @@ public sealed class ParkedObjectTests : INodeLinks
     private static readonly string Key = SegmentKeys.Parked(SegmentWorld.Cluster, SegmentWorld.ObjectId(1));
     private static readonly CancellationToken None = CancellationToken.None;
 
-    private readonly Store _bucket = new(PacedClock.Instance);
-    private readonly Store[] _files = [.. Enumerable.Range(0, 5).Select(_ => new Store(PacedClock.Instance))];
+    private readonly MemoryObjectStore _bucket = new(PacedClock.Instance);
+    private readonly MemoryObjectStore[] _files = [.. Enumerable.Range(0, 5).Select(_ => new MemoryObjectStore(PacedClock.Instance))];
     private readonly FleetDisks _disks;
     private readonly ParkingObjectStore _store;
     private readonly byte[] _segment;

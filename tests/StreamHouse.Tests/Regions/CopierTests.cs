@@ -10,13 +10,15 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
 using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.Security;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Regions;
 
 public sealed class CopierTests : IAsyncLifetime
 {
     private readonly ScriptedSource _source = new();
-    private readonly ShiftedClock _clock = new();
+    private readonly JumpingClock _clock = new();
     private EngineRig _rig = null!;
 
     private TopicDescription Topic => _rig.Broker.Topics.Find("t")!;
@@ -290,13 +292,7 @@ public sealed class CopierTests : IAsyncLifetime
         return batch;
     }
 
-    private static byte[] Transactional(long offset, long producer, string value)
-    {
-        using RecordBatchBuilder builder = new();
-        builder.Add(1000, default, Encoding.UTF8.GetBytes(value));
-        return builder.Build(
-            new() { BaseOffset = offset, ProducerId = producer, ProducerEpoch = 0, BaseSequence = 0, IsTransactional = true }).ToArray();
-    }
+    private static byte[] Transactional(long offset, long producer, string value) => TestBatch.Transactional(value, producer, offset: offset);
 
     private static byte[] Marker(long offset, long producer, ControlRecordType type = ControlRecordType.Commit)
     {

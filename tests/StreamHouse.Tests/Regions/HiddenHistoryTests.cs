@@ -6,6 +6,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
 using StreamHouse.Records;
 using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.Support;
 using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Tests.Regions;
@@ -76,12 +77,7 @@ public sealed class HiddenHistoryTests : MirrorRig
         (await FailBackAsync()).Branch.ShouldBe("t.diverged");
     }
 
-    private static byte[] BatchOf(long producer, short epoch)
-    {
-        using RecordBatchBuilder builder = new();
-        builder.Add(1_000, default, "v"u8.ToArray());
-        return builder.Build(new() { ProducerId = producer, ProducerEpoch = epoch, BaseSequence = 0, IsTransactional = true }).ToArray();
-    }
+    private static byte[] BatchOf(long producer, short epoch) => TestBatch.Transactional("v", producer, epoch);
 
     private static byte[] MarkerAt(long offset, ControlRecordType type)
     {

@@ -1,4 +1,3 @@
-using System.Text;
 using StreamHouse.Broker.Mirroring.Convergence;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
@@ -9,6 +8,7 @@ using StreamHouse.Records;
 using StreamHouse.Storage.Checkpoints;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Regions;
 
@@ -160,13 +160,6 @@ public sealed class LocalWriteTests
         KeyMerger.Of(rig.Broker.Engine.Led.All.Single())!.AppendMerged(ref records, ref position, out _);
     }
 
-    private static byte[] Batch(params (string Key, string? Value)[] records)
-    {
-        using RecordBatchBuilder builder = new();
-        foreach ((string key, string? value) in records)
-        {
-            builder.Add(1000, Encoding.UTF8.GetBytes(key), value is null ? null : Encoding.UTF8.GetBytes(value));
-        }
-        return builder.Build(new() { Codec = CompressionCodec.Lz4, CompressAlways = true }).ToArray();
-    }
+    private static byte[] Batch(params (string Key, string? Value)[] records) => TestBatch.Of(
+        records.Select(r => new TestRecord(TestBatch.Utf8(r.Value), r.Key)), new() { Codec = CompressionCodec.Lz4, CompressAlways = true });
 }

@@ -8,6 +8,7 @@ using StreamHouse.Records;
 using StreamHouse.Storage.Checkpoints;
 using StreamHouse.Storage.Metadata;
 using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.Security;
 using GroupOffset = StreamHouse.Contracts.Groups.GroupOffset;
 
 namespace StreamHouse.Tests.Regions;
@@ -17,7 +18,7 @@ public abstract class MirrorRig : IAsyncLifetime
 {
     private protected ScriptedSource Source { get; } = new();
 
-    private protected ShiftedClock Clock { get; } = new();
+    private protected JumpingClock Clock { get; } = new();
 
     private protected EngineRig Rig { get; private set; } = null!;
 

@@ -16,7 +16,7 @@ public sealed class PassedMirrorTests : MirrorRig
         (Source.Commits[("g", "t")], Source.Commits[("g", "slow")]) = (4, 11);
         await UntilProblemAsync("Group offsets wait until the mirror 'slow'");
 
-        Clock.Pass(TimeSpan.FromSeconds(30));
+        Clock.Advance(TimeSpan.FromSeconds(30));
 
         await UntilOffsetAsync("g", 4);
         Source.Commits[("g", "t")] = 7;

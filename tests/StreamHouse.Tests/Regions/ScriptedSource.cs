@@ -66,6 +66,9 @@ internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
 
     public int Partitions { get; set; } = 1;
 
+    /// <summary>A partition that has no records.</summary>
+    public int? EmptyPartition { get; init; }
+
     /// <summary>Replaces the log.</summary>
     public void Show(long start, long end, params byte[][] batches) => _log = new Log(start, end, batches);
 
@@ -80,7 +83,7 @@ internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
     public Task<IReadOnlyList<long>> ReadEndsAsync(IReadOnlyList<RemotePartition> partitions, CancellationToken ct)
     {
         AskedEnds.Enqueue(partitions);
-        return Task.FromResult<IReadOnlyList<long>>([.. partitions.Select(p => _log.End + (p.Topic == Held ? 1 : 0))]);
+        return Task.FromResult<IReadOnlyList<long>>([.. partitions.Select(p => LogOf(p).End + (p.Topic == Held ? 1 : 0))]);
     }
 
     public Task<IReadOnlyList<RemoteSettings>> ReadSettingsAsync(IReadOnlyList<string> topics, CancellationToken ct)
@@ -118,7 +121,8 @@ internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
     public Task<IReadOnlyList<SourceAcl>?> ReadAclsAsync(CancellationToken ct) => Task.FromResult<IReadOnlyList<SourceAcl>?>(null);
 
     public Task<IReadOnlyList<RemoteOffset>> FindOffsetsAsync(IReadOnlyList<RemoteRead> partitions, bool isEarliest, CancellationToken ct) =>
-        Task.FromResult<IReadOnlyList<RemoteOffset>>([.. partitions.Select(_ => new RemoteOffset(isEarliest ? _log.Start : _log.End))]);
+        Task.FromResult<IReadOnlyList<RemoteOffset>>(
+            [.. partitions.Select(read => LogOf(read.Partition)).Select(log => new RemoteOffset(isEarliest ? log.Start : log.End))]);
 
     public Task<IReadOnlyList<RemoteOffset>?> FindEpochEndsAsync(IReadOnlyList<RemoteRead> partitions, CancellationToken ct) =>
         Task.FromResult<IReadOnlyList<RemoteOffset>?>(EpochEnd is { } end ? [.. partitions.Select(_ => end)] : null);
@@ -126,13 +130,15 @@ internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
     public Task<RemoteFetch> FetchAsync(IReadOnlyList<RemoteRead> partitions, int bytesMax, TimeSpan wait, BufferPool buffers, CancellationToken ct)
     {
         ct.ThrowIfCancellationRequested();
-        RemoteBatches[] answers = [.. partitions.Select(read => Fetch(read, _log, buffers))];
+        RemoteBatches[] answers = [.. partitions.Select(read => Fetch(read, LogOf(read.Partition), buffers))];
         return Task.FromResult(new RemoteFetch(answers, () => Array.ForEach(answers, answer => answer.Batches?.Owner.Release())));
     }
 
     public void Dispose()
     {
     }
+
+    private Log LogOf(RemotePartition partition) => partition.Partition == EmptyPartition ? new Log(0, 0, []) : _log;
 
     private RemoteBatches Fetch(RemoteRead read, Log log, BufferPool buffers)
     {

@@ -1,4 +1,3 @@
-using System.Text;
 using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Mirrors;
@@ -7,6 +6,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
 using StreamHouse.Records;
 using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.Support;
 using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Tests.Regions;
@@ -84,10 +84,7 @@ public sealed class TransactionFailbackTests : MirrorRig
         {
             ProducerIdentity producer = await Rig.Broker.Transactions.InitAsync(id, TimeSpan.FromMinutes(5), null, Ct);
             await Rig.Broker.Transactions.AddPartitionsAsync(id, producer, [partition], Ct);
-            using RecordBatchBuilder builder = new();
-            builder.Add(1_000, default, Encoding.UTF8.GetBytes(id));
-            RecordBatchOptions options = new() { ProducerId = producer.Id, ProducerEpoch = producer.Epoch, BaseSequence = 0, IsTransactional = true };
-            byte[] batch = builder.Build(options).ToArray();
+            byte[] batch = TestBatch.Transactional(id, producer.Id, producer.Epoch);
             AppendResult result = await Rig.Broker.AppendBatch(partition, batch, Acks.All, new TransactionClaim(id, false));
             result.Error.ShouldBe(BrokerErrorCode.None, result.Message);
             await Rig.Broker.Transactions.EndAsync(id, producer, id == "committed", bumpsEpoch: false, Ct);

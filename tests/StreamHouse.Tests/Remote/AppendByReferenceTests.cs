@@ -19,7 +19,7 @@ public sealed class AppendByReferenceTests : ReferenceRig
 
         results.Select(r => (r.BaseOffset, r.RecordCount)).ShouldBe([(1, 2), (3, 1), (4, 1)]);
         results.ShouldAllBe(r => r.Durability == AckDurability.Object);
-        AgentPuts.Count.ShouldBe(0);
+        AgentObjects.Puts.ShouldBe(0);
         foreach (ClusterProcess reader in new[] { Agent, Api })
         {
             (await ReadAsync(reader)).ShouldBe(["0:0", "1:a", "2:b", "3:c", "4:3"]);
@@ -88,9 +88,9 @@ public sealed class AppendByReferenceTests : ReferenceRig
     [Fact]
     public async Task A_forwarded_batch_waits_for_the_object_of_an_earlier_one()
     {
-        TaskCompletionSource put = ApiPuts.Hold();
+        TaskCompletionSource put = HoldPuts(ApiObjects);
         Task<AppendResult> first = AppendAsync("first");
-        await Eventually.TrueAsync(() => ApiPuts.Count == 1);
+        await Eventually.TrueAsync(() => ApiObjects.Puts == 1);
         Task<AppendResult>[] later = [AppendAsync("second"), AppendAsync("weak", Acks.Leader), AppendAsync("last")];
 
         put.SetResult();
@@ -102,7 +102,7 @@ public sealed class AppendByReferenceTests : ReferenceRig
     [Fact]
     public async Task References_and_uploads_of_the_leader_commit_in_offset_order()
     {
-        TaskCompletionSource put = AgentPuts.Hold();
+        TaskCompletionSource put = HoldPuts(AgentObjects);
         List<Task<AppendResult>> answers = [];
         for (int i = 0; i < 6; i++)
         {
@@ -122,7 +122,7 @@ public sealed class AppendByReferenceTests : ReferenceRig
     [Fact]
     public async Task If_the_API_server_cannot_store_it_forwards()
     {
-        ApiPuts.Before = _ => throw new ObjectStoreException("refused, says the test");
+        HookPuts(ApiObjects, _ => throw new ObjectStoreException("refused, says the test"));
 
         (await Task.WhenAll(AppendAsync(0), AppendAsync(1), AppendAsync("plain"))).Select(r => r.BaseOffset).ShouldBe([0, 1, 2]);
 
@@ -132,7 +132,7 @@ public sealed class AppendByReferenceTests : ReferenceRig
     [Fact]
     public async Task Batches_that_wait_for_their_object_count_against_the_limit()
     {
-        TaskCompletionSource put = ApiPuts.Hold();
+        TaskCompletionSource put = HoldPuts(ApiObjects);
         string large = new('x', 400_000);
         Task<AppendResult>[] waiting = [AppendAsync(large), AppendAsync(large)];
 
@@ -152,7 +152,7 @@ public sealed class AppendByReferenceTests : ReferenceRig
 
         (await AppendAsync("value")).BaseOffset.ShouldBe(0);
 
-        ApiPuts.Count.ShouldBe(0);
+        ApiObjects.Puts.ShouldBe(0);
     }
 
     [Fact]
@@ -169,11 +169,11 @@ public sealed class AppendByReferenceTests : ReferenceRig
     public async Task An_object_that_was_collected_before_its_commit_is_never_acknowledged()
     {
         long epoch = (await AppendAsync(0)).LeaderEpoch;
-        ApiPuts.Before = key => SegmentKeys.TryParseObjectId(key, out Guid id) ? Rig.Store.TombstoneAsync(id, key, 1, Ct) : Task.CompletedTask;
+        ApiObjects.InFlight = key => SegmentKeys.TryParseObjectId(key, out Guid id) ? Rig.Store.TombstoneAsync(id, key, 1, Ct) : Task.CompletedTask;
 
         (await AppendAsync(1)).Error.ShouldBe(BrokerErrorCode.TimedOut);
 
-        ApiPuts.Before = null;
+        ApiObjects.InFlight = null;
         await UntilLedAsync(Agent, above: epoch);
         (await AppendAsync(1)).BaseOffset.ShouldBe(1);
         (await ReadAsync(Api)).ShouldBe(["0:0", "1:1"]);
@@ -182,7 +182,7 @@ public sealed class AppendByReferenceTests : ReferenceRig
     [Fact]
     public async Task After_a_long_pause_of_the_API_server_the_leader_stores_the_batches_itself()
     {
-        ApiPuts.Before = _ => Task.FromResult(Clock.Shift = TimeSpan.FromHours(2));
+        HookPuts(ApiObjects, _ => Task.Run(() => Clock.Shift(TimeSpan.FromHours(2))));
 
         (await AppendAsync(0)).BaseOffset.ShouldBe(0);
 
@@ -198,7 +198,7 @@ public sealed class AppendByReferenceTests : ReferenceRig
         Task<AppendResult> second = AppendAsync(1);
         await UntilSequencedAsync(2);
 
-        Clock.Shift = TimeSpan.FromHours(2);
+        Clock.Shift(TimeSpan.FromHours(2));
         commits.SetResult();
 
         ((await first).Error, (await second).Error).ShouldBe((BrokerErrorCode.None, BrokerErrorCode.TimedOut));

@@ -13,7 +13,7 @@ using StreamHouse.Rpc.Tls;
 using StreamHouse.Services.Listening;
 using StreamHouse.Services.Starting;
 using StreamHouse.Services.Tls;
-using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.Security;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Remote;
@@ -156,7 +156,7 @@ public sealed class PeerTlsTests : IDisposable
     [Fact]
     public void Renewed_certificate_that_comes_early_is_used_once_it_is_valid()
     {
-        ShiftedClock clock = new();
+        JumpingClock clock = new();
         clock.Shift(TimeSpan.FromHours(-2));
         ListenerTls certificates = Open(OptionsOf(_fleet, "a"), clock);
         string first = SerialOf(certificates);

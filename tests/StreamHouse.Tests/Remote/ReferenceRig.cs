@@ -7,7 +7,7 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
-using StreamHouse.Tests.Support;
+using StreamHouse.Tests.Security;
 
 namespace StreamHouse.Tests.Remote;
 
@@ -20,14 +20,14 @@ public abstract class ReferenceRig : IAsyncLifetime
 
     private protected ClusterProcess Api { get; private set; } = null!;
 
-    /// <summary>The PUTs of segments by the agent.</summary>
-    private protected HookedPuts AgentPuts { get; private set; } = null!;
+    /// <summary>The way of the agent to the objects.</summary>
+    private protected FaultyObjectStore AgentObjects { get; private set; } = null!;
 
-    /// <summary>The PUTs of segments by the API server.</summary>
-    private protected HookedPuts ApiPuts { get; private set; } = null!;
+    /// <summary>The way of the API server to the objects.</summary>
+    private protected FaultyObjectStore ApiObjects { get; private set; } = null!;
 
     /// <summary>The clock of all servers.</summary>
-    private protected ShiftedClock Clock { get; } = new();
+    private protected JumpingClock Clock { get; } = new();
 
     protected TopicPartition Partition { get; private set; }
 
@@ -40,14 +40,14 @@ public abstract class ReferenceRig : IAsyncLifetime
             Tail = new TailOptions { UntieredBytesMax = 16 << 20, WaitingBytesMax = 1 << 20, WaitTimeout = TimeSpan.FromMinutes(1) },
         };
         Rig.WrapPorts = ports => ports with { Clock = Clock };
-        Agent = await Rig.AddAsync("a", objects: AgentPuts = new HookedPuts(Rig.Objects));
-        Api = await Rig.AddAsync("api", capacity: 0, objects: ApiPuts = new HookedPuts(Rig.Objects), byReference: true);
+        Agent = await Rig.AddAsync("a", objects: AgentObjects = new FaultyObjectStore(Rig.Objects));
+        Api = await Rig.AddAsync("api", capacity: 0, objects: ApiObjects = new FaultyObjectStore(Rig.Objects), byReference: true);
         await CreateTopicAsync("t", TopicConfig.Default);
     }
 
     public async ValueTask DisposeAsync()
     {
-        (AgentPuts.Before, Agent.Metadata.BeforeCommit) = (null, null);
+        (AgentObjects.InFlight, Agent.Metadata.BeforeCommit) = (null, null);
         await Rig.DisposeAsync();
         GC.SuppressFinalize(this);
     }
@@ -103,6 +103,18 @@ public abstract class ReferenceRig : IAsyncLifetime
     protected async Task<List<(long, bool)>> SlicesAsync() =>
         [.. (await Rig.Store.ListSegmentsAsync(Partition, 0, 1000, Ct)).Select(r => (r.EndOffset, r.ByReference))];
 
+    /// <summary>Runs a hook in each PUT of a segment. The PUT goes on even if it is cancelled.</summary>
+    private protected static void HookPuts(FaultyObjectStore store, Func<string, Task> hook) =>
+        store.InFlight = key => SegmentKeys.TryParseObjectId(key, out _) ? hook(key) : Task.CompletedTask;
+
+    /// <summary>Holds the PUTs of segments until the result is completed.</summary>
+    private protected static TaskCompletionSource HoldPuts(FaultyObjectStore store)
+    {
+        TaskCompletionSource open = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        HookPuts(store, _ => open.Task.WaitAsync(Ct));
+        return open;
+    }
+
     /// <summary>Holds the agent's commits until the result is completed.</summary>
     protected TaskCompletionSource HoldCommits()
     {
@@ -112,59 +124,4 @@ public abstract class ReferenceRig : IAsyncLifetime
     }
 
     protected Task UntilSequencedAsync(long end) => Eventually.TrueAsync(() => Agent.Broker.Partitions.Describe(Partition).LogEndOffset == end);
-
-    /// <summary>An object store whose PUTs of segments a test can hold or fail.</summary>
-    private protected sealed class HookedPuts(IObjectStore inner) : IObjectStore
-    {
-        private int _count;
-
-        public Func<string, Task>? Before { get; set; }
-
-        public int Count => Volatile.Read(ref _count);
-
-        public string Location => inner.Location;
-
-        /// <summary>Holds the PUTs until the result is completed, even if they are cancelled.</summary>
-        public TaskCompletionSource Hold()
-        {
-            TaskCompletionSource open = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            Before = _ => open.Task.WaitAsync(Ct);
-            return open;
-        }
-
-        public async Task PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken ct)
-        {
-            if (SegmentKeys.TryParseObjectId(key, out _))
-            {
-                Interlocked.Increment(ref _count);
-                await (Before?.Invoke(key) ?? Task.CompletedTask);
-            }
-            await inner.PutAsync(key, content, CancellationToken.None);
-        }
-
-        public Task<int> ReadAsync(string key, long position, Memory<byte> destination, CancellationToken ct) =>
-            inner.ReadAsync(key, position, destination, ct);
-
-        public Task<IReadOnlyList<StoredObject>> ListAsync(string prefix, string? after, int limit, CancellationToken ct) =>
-            inner.ListAsync(prefix, after, limit, ct);
-
-        public Task DeleteAsync(string key, CancellationToken ct) => inner.DeleteAsync(key, ct);
-
-        public Task CheckAsync(CancellationToken ct) => inner.CheckAsync(ct);
-    }
-
-    /// <summary>A clock whose date can leap, while its timers go on as before.</summary>
-    private protected sealed class ShiftedClock : TimeProvider
-    {
-        public TimeSpan Shift { get; set; }
-
-        public override long TimestampFrequency => PacedClock.Instance.TimestampFrequency;
-
-        public override DateTimeOffset GetUtcNow() => PacedClock.Instance.GetUtcNow() + Shift;
-
-        public override long GetTimestamp() => PacedClock.Instance.GetTimestamp();
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            PacedClock.Instance.CreateTimer(callback, state, dueTime, period);
-    }
 }

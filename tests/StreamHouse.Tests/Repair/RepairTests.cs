@@ -39,7 +39,7 @@ public sealed class RepairTests : IAsyncLifetime
     [Fact]
     public async Task An_upload_that_bypassed_the_log_before_a_crash_does_not_replace_later_records()
     {
-        _rig.Objects.Stored.IsLocal = true;
+        _rig.Stored.IsLocal = true;
         _rig.NextOptions = _rig.NextOptions with { NodeLog = _rig.NextOptions.NodeLog with { BypassBytes = 1 } };
         await _rig.RestartAsync();
         TopicDescription topic = await _rig.CreateTopicAsync();
@@ -98,7 +98,7 @@ public sealed class RepairTests : IAsyncLifetime
         await _rig.WriteAsync(topic, "a=1");
         await DumpAsync();
         await _rig.WriteAsync(topic, "b=1", "c=1", "d=1");
-        await _rig.Objects.Stored.DeleteAsync((await _rig.RowsAsync(topic))[2].Key, Ct);
+        await _rig.Stored.DeleteAsync((await _rig.RowsAsync(topic))[2].Key, Ct);
 
         await RestoreAsync();
 
@@ -120,7 +120,7 @@ public sealed class RepairTests : IAsyncLifetime
         await DumpAsync();
         await _rig.WriteAsync(topic, "a=1", "b=1");
         SegmentRow damaged = (await _rig.RowsAsync(topic))[1];
-        _rig.Objects.Stored[damaged.Key][damaged.Position + damaged.Length - 1] ^= 1;
+        _rig.Stored[damaged.Key][damaged.Position + damaged.Length - 1] ^= 1;
 
         await RestoreAsync();
 
@@ -180,7 +180,7 @@ public sealed class RepairTests : IAsyncLifetime
         long mergedEnd = (await _rig.EndsAsync(topic))[0];
         mergedEnd.ShouldBeInRange(2, 3);
         SegmentRow last = (await _rig.RowsAsync(topic))[^1];
-        await _rig.Objects.Stored.PutAsync(SegmentKeys.Shared(await ClusterAsync(), last.ObjectId), [_rig.Objects.Stored[last.Key]], Ct);
+        await _rig.Stored.PutAsync(SegmentKeys.Shared(await ClusterAsync(), last.ObjectId), [_rig.Stored[last.Key]], Ct);
 
         await RestoreAsync();
 
@@ -213,7 +213,7 @@ public sealed class RepairTests : IAsyncLifetime
         _rig.Segments().ShouldContain(key => key.Contains("/mixed/"));
         await StopAndRestoreAsync();
         BrokerPorts ports = new(
-            (IMetadataStore)(object)_rig.Metadata, _rig.Objects.Stored, new NoLogDevice(), PacedClock.Instance, new SystemRandomSource(),
+            (IMetadataStore)(object)_rig.Metadata, _rig.Stored, new NoLogDevice(), PacedClock.Instance, new SystemRandomSource(),
             _rig.Metrics, _log);
         Guid cluster = await ClusterAsync();
 
@@ -417,7 +417,7 @@ public sealed class RepairTests : IAsyncLifetime
         await _rig.TierAsync(topic);
         await _rig.WriteAsync(topic, "c=1");
         await _rig.RestartAsync();
-        await _rig.Objects.Stored.DeleteAsync((await _rig.RowsAsync(topic))[1].Key, Ct);
+        await _rig.Stored.DeleteAsync((await _rig.RowsAsync(topic))[1].Key, Ct);
 
         await RestoreAsync();
         await _rig.WriteAsync(topic, "new=1");

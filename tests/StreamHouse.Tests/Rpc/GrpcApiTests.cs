@@ -13,7 +13,6 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Grpc;
 using StreamHouse.FrontEnds.Grpc.Health;
-using StreamHouse.Records;
 using StreamHouse.Rpc.Errors;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Rpc.Wire;
@@ -291,12 +290,7 @@ public sealed class GrpcApiTests
     private static ProduceStreamRequest RequestOf(ulong correlation, byte[] batch) =>
         new() { Correlation = correlation, Request = new ProduceRequest { Topic = "t", Batch = ByteString.CopyFrom(batch) } };
 
-    private static byte[] Batch()
-    {
-        using RecordBatchBuilder builder = new();
-        builder.Add(1_700_000_000_000, OptionalBytes.Null, "value"u8);
-        return builder.Build(RecordBatchOptions.Default).ToArray();
-    }
+    private static byte[] Batch() => TestBatch.Of([new("value"u8.ToArray(), TimestampMs: 1_700_000_000_000)]);
 
     /// <summary>Fails when a whole message is consumed, as Kestrel's reader does after a reset.</summary>
     private sealed class ResetBody(PipeReader inner) : PipeReader, IRequestBodyPipeFeature

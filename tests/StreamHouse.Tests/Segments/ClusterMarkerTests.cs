@@ -10,7 +10,7 @@ public sealed class ClusterMarkerTests
     private static readonly Guid Mine = new("11111111-0000-4000-8000-000000000000");
     private static readonly Guid Other = new("22222222-0000-4000-8000-000000000000");
 
-    private readonly MemoryObjectStore _store = new();
+    private readonly HookedObjectStore _store = new();
 
     [Theory]
     [InlineData(false)]

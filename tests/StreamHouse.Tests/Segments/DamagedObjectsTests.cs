@@ -29,7 +29,7 @@ public class DamagedObjectsTests : IDisposable
         await rig.TierAsync(topic);
         string key = rig.Segments().ShouldHaveSingleItem();
         rig.Read("streamhouse.damaged_objects").ShouldBe(0);
-        await rig.Objects.Stored.DeleteAsync(key, CancellationToken.None);
+        await rig.Stored.DeleteAsync(key, CancellationToken.None);
 
         for (int i = 0; i < 3; i++)
         {

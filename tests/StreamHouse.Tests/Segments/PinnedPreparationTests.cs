@@ -1,7 +1,6 @@
 using StreamHouse.Broker.Diagnostics;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Objects;
 using StreamHouse.Tests.Support;
 
@@ -12,7 +11,7 @@ public sealed class PinnedPreparationTests : IDisposable
 {
     private readonly byte[][] _batches = [.. Enumerable.Range(0, 260).Select(i => SegmentWorld.Batch(2 * i, 2, 0, valueBytes: 50_000))];
     private readonly PinnedObjects _files = new();
-    private readonly MemoryObjectStore _memory = new() { IsLocal = true };
+    private readonly HookedObjectStore _memory = new() { IsLocal = true };
     private readonly BrokerMetrics _metrics = new();
     private readonly SegmentWorld _world;
     private readonly PinnedReader _pinned;
@@ -21,7 +20,8 @@ public sealed class PinnedPreparationTests : IDisposable
 
     public PinnedPreparationTests()
     {
-        _world = new(store: new FaultyObjectStore(_memory) { Pinned = _files });
+        _memory.Pinned = _files;
+        _world = new(store: _memory);
         _pinned = new(_world.Store, _world.Pool, _metrics, new ManualTimeProvider());
         _reader = new(_world.Cache, _world.Pool, new SegmentCacheOptions(), 1 << 20) { Pinned = _pinned };
     }

@@ -5,7 +5,6 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Buffers;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Records;
-using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Objects;
 using StreamHouse.Tests.Support;
 
@@ -16,7 +15,7 @@ public sealed class PinnedReadTests : IDisposable
 {
     private readonly byte[][] _batches = [.. Enumerable.Range(0, 12).Select(i => SegmentWorld.Batch(2 * i, 2, 0, valueBytes: 50_000))];
     private readonly PinnedObjects _files = new();
-    private readonly MemoryObjectStore _memory = new() { IsLocal = true };
+    private readonly HookedObjectStore _memory = new() { IsLocal = true };
     private readonly ManualTimeProvider _clock = new();
     private readonly BrokerMetrics _metrics = new();
     private readonly SegmentWorld _world;
@@ -26,7 +25,8 @@ public sealed class PinnedReadTests : IDisposable
 
     public PinnedReadTests()
     {
-        _world = new(store: new FaultyObjectStore(_memory) { Pinned = _files });
+        _memory.Pinned = _files;
+        _world = new(store: _memory);
         _pinned = new(_world.Store, _world.Pool, _metrics, _clock);
         _reader = new(_world.Cache, _world.Pool, new SegmentCacheOptions(), 1 << 20) { Pinned = _pinned };
     }

@@ -74,7 +74,7 @@ public sealed class SegmentCacheTests
     {
         using var world = new SegmentWorld(
             new SegmentCacheOptions { BlockBytes = Block, BytesMax = 4 * Block, ReadAheadBlocks = 1 },
-            new MemoryObjectStore { IsLocal = isLocal });
+            new HookedObjectStore { IsLocal = isLocal });
         byte[][] batches = [.. Enumerable.Range(0, 400).Select(i => SegmentWorld.Batch(i * 3, 3, 1000, valueBytes: 1000))];
         SegmentRow row = (await world.PutAsync(SegmentWorld.Build(1, world.Slice(0, 1, null, batches))))[0];
         row.Length.ShouldBeGreaterThan(15 * Block);
@@ -93,7 +93,7 @@ public sealed class SegmentCacheTests
                 if (held.Count > 5)
                 {
                     (FetchResult result, int from) = held.Dequeue();
-                    byte[] bytes = MemoryObjectStore.Join([.. result.Partitions[0].Slices.Select(s => (ReadOnlyMemory<byte>)s.Memory)]);
+                    byte[] bytes = [.. result.Partitions[0].Slices.SelectMany(s => s.Span.ToArray())];
                     int at = 0;
                     while (at < bytes.Length)
                     {
@@ -132,7 +132,7 @@ public sealed class SegmentCacheTests
     [Fact]
     public async Task A_read_of_a_local_store_prepares_the_next_answer_only_after_its_own()
     {
-        var store = new MemoryObjectStore { IsLocal = true };
+        var store = new HookedObjectStore { IsLocal = true };
         using var world = new SegmentWorld(new SegmentCacheOptions { BlockBytes = Block, BytesMax = 64 * Block, ReadAheadBlocks = 2 }, store);
         byte[][] batches = [.. Enumerable.Range(0, 200).Select(i => SegmentWorld.Batch(i, 1, 1000, valueBytes: 8000))];
         SegmentRow row = (await world.PutAsync(SegmentWorld.Build(1, world.Slice(0, 1, null, batches))))[0];

@@ -30,7 +30,7 @@ internal sealed class SegmentWorld : IDisposable
 
     public BufferPool Pool { get; } = new(1 << 20);
 
-    public MemoryObjectStore Memory { get; } = new();
+    public HookedObjectStore Memory { get; } = new();
 
     public IObjectStore Store { get; }
 
@@ -102,7 +102,7 @@ internal sealed class SegmentWorld : IDisposable
         PartitionFetch target = result.Partitions[0];
         SegmentReadResult read = await Reader.ReadAsync(row, offset, bytesMax, wholeFirstBatch, target, CancellationToken.None);
         target.Bytes.ShouldBe(read.Bytes);
-        return (MemoryObjectStore.Join([.. target.Slices.Select(s => (ReadOnlyMemory<byte>)s.Memory)]), read.NextOffset);
+        return ([.. target.Slices.SelectMany(s => s.Span.ToArray())], read.NextOffset);
     }
 
     public void Dispose()

@@ -7,18 +7,14 @@ using StreamHouse.Tests.Support;
 namespace StreamHouse.Tests.Server;
 
 /// <summary>The log blames TLS only for a handshake that the other end has refused or spoiled.</summary>
-public sealed class HandshakeLogTests : IDisposable
+public sealed class HandshakeLogTests : FolderTest
 {
-    private readonly string _folder = TestSite.CreateFolder();
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
-
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_client_that_leaves_is_not_blamed_but_one_without_TLS_is(bool speaksTls)
     {
-        using TestAuthority authority = new(_folder, "ca");
+        using TestAuthority authority = new(Folder, "ca");
         (string certificate, string key) = authority.Issue("server");
         await using EmbeddedServer server = await TestSite.Quiet.With($"TlsCertificatePath={certificate}", $"TlsKeyPath={key}").StartEmbeddedAsync();
         using TcpClient client = new();

@@ -8,12 +8,8 @@ using StreamHouse.Storage.Objects;
 
 namespace StreamHouse.Tests.Server;
 
-public sealed class ServerSettingsTests : IDisposable
+public sealed class ServerSettingsTests : FolderTest
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("streamhouse-settings-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
-
     [Fact]
     public void Settings_have_their_defaults_without_any_source()
     {
@@ -195,7 +191,7 @@ public sealed class ServerSettingsTests : IDisposable
     [Fact]
     public void Missing_settings_file_is_an_error()
     {
-        (ServerSettings? settings, string error, _) = TryRead(["--config", Path.Combine(_folder, "absent.json")], []);
+        (ServerSettings? settings, string error, _) = TryRead(["--config", Path.Combine(Folder, "absent.json")], []);
 
         settings.ShouldBeNull();
         error.ShouldContain("absent.json: cannot be read");
@@ -301,7 +297,7 @@ public sealed class ServerSettingsTests : IDisposable
 
     private string Write(string json)
     {
-        string path = Path.Combine(_folder, "settings.json");
+        string path = Path.Combine(Folder, "settings.json");
         File.WriteAllText(path, json);
         return path;
     }

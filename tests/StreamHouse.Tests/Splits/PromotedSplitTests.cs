@@ -1,9 +1,10 @@
-using System.Text;
 using StreamHouse.Broker.Mirroring.Links;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Mirrors;
-using StreamHouse.Records;
+using StreamHouse.Contracts.Topics;
+using StreamHouse.Tests.Regions;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Splits;
 
@@ -12,13 +13,11 @@ public sealed class PromotedSplitTests : SplitRig
     [Fact]
     public async Task Promotion_keeps_the_split_offset_of_a_parent_that_has_copied_all_its_records()
     {
-        using SplitSource source = new(splitOffset: 5);
-        using RecordBatchBuilder builder = new();
-        for (int n = 0; n < 5; n++)
-        {
-            builder.Add(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), Encoding.UTF8.GetBytes(KeyOf(1, 2)), new byte[1]);
-        }
-        source.Show(builder.Build(new RecordBatchOptions()).ToArray());
+        // Partition 1 has left partition 0 at offset 5.
+        using ScriptedSource source = new() { Partitions = 2, EmptyPartition = 1 };
+        source.Settings = new Dictionary<string, string> { [TopicConfig.PartitionerName] = "murmur2", [LinkFacts.SplitOffsets] = "1:5" };
+        TestRecord record = new(new byte[1], KeyOf(1, 2), DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        source.Show(0, 5, TestBatch.Of(Enumerable.Repeat(record, 5)));
         Rig.NextLinks = new Dictionary<string, IRemoteLog> { ["east"] = source };
         await Rig.RestartAsync();
         await Broker.Mirrors.CreateAsync(new MirrorRequest("east") { Topic = "t" }, Ct);

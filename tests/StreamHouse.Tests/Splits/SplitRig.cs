@@ -6,6 +6,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
 using StreamHouse.Records.Partitioning;
 using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Splits;
 
@@ -51,15 +52,8 @@ public abstract class SplitRig : IAsyncLifetime
 
     protected Task<AppendResult> AppendAsync(int partition, params string?[] keys) => AppendAsync(partition, new RecordBatchOptions(), keys);
 
-    protected Task<AppendResult> AppendAsync(int partition, RecordBatchOptions options, params string?[] keys)
-    {
-        using RecordBatchBuilder builder = new();
-        foreach (string? key in keys)
-        {
-            builder.Add(1000, key is null ? default(OptionalBytes) : Encoding.UTF8.GetBytes(key), new byte[200]);
-        }
-        return Rig.Append(Topic, builder.Build(options).ToArray(), partition);
-    }
+    protected Task<AppendResult> AppendAsync(int partition, RecordBatchOptions options, params string?[] keys) =>
+        Rig.Append(Topic, TestBatch.Of(keys.Select(key => new TestRecord(new byte[200], key)), options), partition);
 
     protected async Task SplitAsync(KeyHash hash = KeyHash.Murmur2)
     {

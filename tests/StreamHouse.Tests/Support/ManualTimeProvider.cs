@@ -1,11 +1,11 @@
 namespace StreamHouse.Tests.Support;
 
 /// <summary>A clock that only moves when told. <see cref="Advance"/> runs due timers in the order of their time.</summary>
-public class ManualTimeProvider : TimeProvider
+public class ManualTimeProvider(DateTimeOffset? start = null) : TimeProvider
 {
     private readonly Lock _gate = new();
     private readonly List<ManualTimer> _timers = [];
-    private DateTimeOffset _now = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    private DateTimeOffset _now = start ?? new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
     private TimeSpan _wallClockError;
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;

@@ -9,6 +9,23 @@ internal static class SmallDisk
 
     public static void Unmount(string folder) => Execute("umount", "-l", folder);
 
+    /// <summary>Writes a file that takes all free space.</summary>
+    public static void Fill(string path)
+    {
+        using FileStream file = new(path, FileMode.Create, FileAccess.Write, FileShare.None, 0);
+        try
+        {
+            while (true)
+            {
+                file.Write(new byte[4096]);
+            }
+        }
+        catch (IOException)
+        {
+            // The disk is full, as intended.
+        }
+    }
+
     private static bool Execute(string command, params string[] arguments)
     {
         try

@@ -13,12 +13,8 @@ using StreamHouse.Storage.Objects;
 namespace StreamHouse.Tests.Systems;
 
 /// <summary>The large buffers for disks and sockets.</summary>
-public sealed class LargeBufferTests : IDisposable
+public sealed class LargeBufferTests : FolderTest
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("buffers").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
-
     [Fact]
     public void Buffers_that_share_huge_pages_keep_their_bytes_while_others_are_freed()
     {
@@ -78,7 +74,7 @@ public sealed class LargeBufferTests : IDisposable
     {
         byte[] expected = new byte[2 << 20];
         new Random(1).NextBytes(expected);
-        using (FolderLogDevice device = new(_folder))
+        using (FolderLogDevice device = new(Folder))
         {
             ILogFile file = await device.CreateAsync("log", expected.Length, Ct);
             Memory<byte> frame = device.AllocateBuffer(8192);
@@ -91,7 +87,7 @@ public sealed class LargeBufferTests : IDisposable
             }
         }
 
-        (await File.ReadAllBytesAsync(Path.Join(_folder, "log"), Ct)).AsSpan().SequenceEqual(expected).ShouldBeTrue();
+        (await File.ReadAllBytesAsync(Path.Join(Folder, "log"), Ct)).AsSpan().SequenceEqual(expected).ShouldBeTrue();
     }
 
     [Theory]
@@ -103,7 +99,7 @@ public sealed class LargeBufferTests : IDisposable
     {
         byte[] stored = new byte[3_500_001];
         new Random(1).NextBytes(stored);
-        using FolderObjectStore store = new(new FolderStoreOptions { Path = _folder });
+        using FolderObjectStore store = new(new FolderStoreOptions { Path = Folder });
         await store.PutAsync("key", [stored], Ct);
         Memory<byte> buffer = new byte[length + 1].AsMemory(1);
 

@@ -91,15 +91,9 @@ public sealed class EngineTracerTests : IDisposable
 
     private static string Context(int trace, string flags = "01") => $"00-{trace:x32}-{7:x16}-{flags}";
 
-    private static byte[] Batch(CompressionCodec codec, params string[] contexts)
-    {
-        using RecordBatchBuilder builder = new();
-        foreach (string context in contexts)
-        {
-            builder.Add(1000, default, "value"u8, TraceHeaders.Create(context, "a=b"));
-        }
-        return builder.Build(RecordBatchOptions.Default with { Codec = codec, CompressAlways = true }).ToArray();
-    }
+    private static byte[] Batch(CompressionCodec codec, params string[] contexts) => TestBatch.Of(
+        contexts.Select(context => new TestRecord("value"u8.ToArray(), Headers: [.. TraceHeaders.Create(context, "a=b")])),
+        new() { Codec = codec, CompressAlways = true });
 
     private IAppendTrace? Forward(byte[] batch)
     {

@@ -1,9 +1,8 @@
-using System.Text;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
-using StreamHouse.Records;
 using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Topics;
 
@@ -42,13 +41,5 @@ public sealed class CompactedTopicTests
         (!unused.Contains("retention.bytes"), !unused.Contains("min.cleanable.dirty.ratio")).ShouldBe((retains, compacts));
     }
 
-    private static byte[] Batch(params string?[] keys)
-    {
-        using RecordBatchBuilder builder = new();
-        foreach (string? key in keys)
-        {
-            builder.Add(1000, key is null ? default : new OptionalBytes(Encoding.UTF8.GetBytes(key)), "value"u8.ToArray());
-        }
-        return builder.Build(RecordBatchOptions.Default).ToArray();
-    }
+    private static byte[] Batch(params string?[] keys) => TestBatch.Of(keys.Select(key => new TestRecord("value"u8.ToArray(), key)));
 }

@@ -5,9 +5,9 @@ using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Contracts.Transactions;
-using StreamHouse.Records;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Transactions;
 
@@ -132,12 +132,7 @@ public sealed class FleetTransactionTests : IAsyncLifetime
 
     private static Task<AppendResult> Append(ClusterProcess leader, TopicPartition partition, ProducerIdentity producer)
     {
-        using RecordBatchBuilder builder = new();
-        builder.Add(1000, default, "x"u8.ToArray());
-        byte[] batch = builder.Build(new RecordBatchOptions
-        {
-            ProducerId = producer.Id, ProducerEpoch = producer.Epoch, BaseSequence = 0, IsTransactional = true,
-        }).ToArray();
+        byte[] batch = TestBatch.Transactional("x", producer.Id, producer.Epoch);
         return leader.Broker.AppendBatch(partition, batch, Acks.All, new TransactionClaim("x", true));
     }
 

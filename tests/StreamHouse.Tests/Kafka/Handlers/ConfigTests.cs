@@ -2,6 +2,7 @@ using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
+using StreamHouse.Tests.KafkaListening;
 
 namespace StreamHouse.Tests.Kafka.Handlers;
 
@@ -237,7 +238,7 @@ public sealed class ConfigTests
     {
         await using KafkaRig rig = await KafkaRig.StartAsync();
         await rig.Engine.CreateTopicAsync("t");
-        KafkaTestClient[] clients = [.. Enumerable.Range(0, 3).Select(_ => rig.Connect())];
+        RawClient[] clients = [.. Enumerable.Range(0, 3).Select(_ => rig.Connect())];
         string[] names = ["retention.ms", "retention.bytes", "max.message.bytes"];
 
         for (int round = 0; round < 20; round++)
@@ -362,7 +363,7 @@ public sealed class ConfigTests
         KafkaRig rig, short version, bool validateOnly, params (string, sbyte, string?)[] changes) => ChangeAsync(rig.Client, version, validateOnly, changes);
 
     private static async Task<(KafkaErrorCode Error, string? Message)> ChangeAsync(
-        KafkaTestClient client, short version, bool validateOnly, params (string Name, sbyte Operation, string? Value)[] changes)
+        RawClient client, short version, bool validateOnly, params (string Name, sbyte Operation, string? Value)[] changes)
     {
         IncrementalAlterConfigsResponse response = await client.CallAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
             new IncrementalAlterConfigsRequest

@@ -1,5 +1,6 @@
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
+using StreamHouse.Tests.KafkaListening;
 
 namespace StreamHouse.Tests.Kafka.Handlers;
 
@@ -16,7 +17,7 @@ public sealed class GroupBadInputTests
         // The only member rejoins, which starts generation 2.
         JoinGroupResponse second = await rig.Client.CallAsync<JoinGroupRequest, JoinGroupResponse>(GroupTests.Join(first.MemberId), 9);
         second.GenerationId.ShouldBe(2);
-        using KafkaTestClient late = rig.Connect();
+        using RawClient late = rig.Connect();
 
         (await GroupTests.SyncAsync(late, first, "mine again", 5)).ErrorCode.ShouldBe(KafkaErrorCode.IllegalGeneration);
         (await GroupTests.HeartbeatAsync(late, first.MemberId, 1, 4)).ShouldBe(KafkaErrorCode.IllegalGeneration);
@@ -46,7 +47,7 @@ public sealed class GroupBadInputTests
         (await CommitAsync(rig.Client, joined.MemberId, 1, "t", 0)).ShouldBe(KafkaErrorCode.None);
     }
 
-    private static async Task<KafkaErrorCode> CommitAsync(KafkaTestClient client, string member, int generation, string topic, int partition)
+    private static async Task<KafkaErrorCode> CommitAsync(RawClient client, string member, int generation, string topic, int partition)
     {
         OffsetCommitResponse response = await client.CallAsync<OffsetCommitRequest, OffsetCommitResponse>(
             new()

@@ -1,6 +1,7 @@
 using System.Text;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
+using StreamHouse.Tests.KafkaListening;
 
 namespace StreamHouse.Tests.Kafka.Handlers;
 
@@ -53,7 +54,7 @@ public sealed class GroupTests
     public async Task Leader_assigns_to_every_member_and_describe_shows_it()
     {
         await using KafkaRig rig = await KafkaRig.StartAsync();
-        using KafkaTestClient other = rig.Connect();
+        using RawClient other = rig.Connect();
         JoinGroupResponse one = await JoinAsync(rig.Client, 9);
         await SyncAsync(rig.Client, one, "all", 5);
         Task<JoinGroupResponse> joining = JoinAsync(other, 9);
@@ -80,7 +81,7 @@ public sealed class GroupTests
     public async Task Answers_to_a_connection_stay_in_order_while_a_join_waits()
     {
         await using KafkaRig rig = await KafkaRig.StartAsync();
-        using KafkaTestClient other = rig.Connect();
+        using RawClient other = rig.Connect();
         JoinGroupResponse one = await JoinAsync(rig.Client, 9);
         await SyncAsync(rig.Client, one, "all", 5);
 
@@ -276,14 +277,14 @@ public sealed class GroupTests
         Protocols = [new() { Name = "range", Metadata = Encoding.UTF8.GetBytes("subscription") }],
     };
 
-    internal static async Task<JoinGroupResponse> JoinAsync(KafkaTestClient client, short version)
+    internal static async Task<JoinGroupResponse> JoinAsync(RawClient client, short version)
     {
         JoinGroupResponse joined = await client.CallAsync<JoinGroupRequest, JoinGroupResponse>(Join(""), version);
         return joined.ErrorCode == KafkaErrorCode.MemberIdRequired
             ? await client.CallAsync<JoinGroupRequest, JoinGroupResponse>(Join(joined.MemberId), version) : joined;
     }
 
-    internal static Task<SyncGroupResponse> SyncAsync(KafkaTestClient client, JoinGroupResponse joined, string assignment, short version)
+    internal static Task<SyncGroupResponse> SyncAsync(RawClient client, JoinGroupResponse joined, string assignment, short version)
     {
         SyncGroupRequest sync = Sync(joined);
         sync.Assignments = [Part(joined.MemberId, assignment)];
@@ -298,14 +299,14 @@ public sealed class GroupTests
     private static SyncGroupRequest.MemberPart Part(string memberId, string assignment) =>
         new() { MemberId = memberId, Assignment = Encoding.UTF8.GetBytes(assignment) };
 
-    internal static async Task<KafkaErrorCode> HeartbeatAsync(KafkaTestClient client, string memberId, int generation, short version) =>
+    internal static async Task<KafkaErrorCode> HeartbeatAsync(RawClient client, string memberId, int generation, short version) =>
         (await client.CallAsync<HeartbeatRequest, HeartbeatResponse>(
             new HeartbeatRequest { GroupId = "g", MemberId = memberId, GenerationId = generation }, version)).ErrorCode;
 
-    private static Task WaitForRebalanceAsync(KafkaTestClient client, JoinGroupResponse joined) =>
+    private static Task WaitForRebalanceAsync(RawClient client, JoinGroupResponse joined) =>
         Eventually.TrueAsync(async () => await HeartbeatAsync(client, joined.MemberId, joined.GenerationId, 4) == KafkaErrorCode.RebalanceInProgress);
 
-    private static async Task<KafkaErrorCode> LeaveAsync(KafkaTestClient client, string memberId, short version)
+    private static async Task<KafkaErrorCode> LeaveAsync(RawClient client, string memberId, short version)
     {
         LeaveGroupRequest request = new() { GroupId = "g", MemberId = memberId, Members = [new() { MemberId = memberId }] };
         LeaveGroupResponse left = await client.CallAsync<LeaveGroupRequest, LeaveGroupResponse>(request, version);

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker;
 using StreamHouse.Broker.Diagnostics;
@@ -7,9 +6,9 @@ using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.FrontEnds.Kafka.Clients;
 using StreamHouse.FrontEnds.Kafka.Listeners;
-using StreamHouse.Kafka;
 using StreamHouse.Services.Metrics;
 using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.KafkaListening;
 using StreamHouse.Tests.Security;
 using StreamHouse.Tests.Support;
 
@@ -34,7 +33,7 @@ internal sealed class KafkaRig : IAsyncDisposable
 
     public LocalBroker Broker => Engine.Broker;
 
-    public KafkaTestClient Client { get; private set; } = null!;
+    public RawClient Client { get; private set; } = null!;
 
     public int Port => _endpoint.Port;
 
@@ -55,7 +54,7 @@ internal sealed class KafkaRig : IAsyncDisposable
         Open();
     }
 
-    public KafkaTestClient Connect() => new(_endpoint);
+    public RawClient Connect() => RawClient.Connect(_endpoint, "test");
 
     public async ValueTask DisposeAsync()
     {
@@ -79,58 +78,5 @@ internal sealed class KafkaRig : IAsyncDisposable
     {
         Client.Dispose();
         await _listener.DisposeAsync();
-    }
-}
-
-/// <summary>A client on the generated codec, with one connection and one request at a time.</summary>
-internal sealed class KafkaTestClient : IDisposable
-{
-    private readonly TcpClient _connection = new();
-    private int _correlation;
-
-    public KafkaTestClient(IPEndPoint server)
-    {
-        _connection.NoDelay = true;
-        _connection.Connect(server);
-    }
-
-    /// <summary>Sends a request and reads the whole response.</summary>
-    public async Task<TResponse> CallAsync<TRequest, TResponse>(TRequest request, short version)
-        where TRequest : IKafkaMessage<TRequest>
-        where TResponse : IKafkaMessage<TResponse>
-    {
-        await SendAsync(request, version);
-        return await ReadAsync<TResponse>(version);
-    }
-
-    public async Task SendAsync<TRequest>(TRequest request, short version)
-        where TRequest : IKafkaMessage<TRequest>
-    {
-        using KafkaBuffer buffer = new();
-        KafkaFrame.WriteRequest(buffer, version, ++_correlation, "test", request);
-        await _connection.GetStream().WriteAsync(buffer.WrittenMemory);
-    }
-
-    public async Task<TResponse> ReadAsync<TResponse>(short version)
-        where TResponse : IKafkaMessage<TResponse>
-    {
-        using CancellationTokenSource limit = new(Eventually.Limit);
-        byte[] length = new byte[sizeof(int)];
-        await _connection.GetStream().ReadExactlyAsync(length, limit.Token);
-        byte[] frame = new byte[System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(length)];
-        await _connection.GetStream().ReadExactlyAsync(frame, limit.Token);
-        return Parse<TResponse>(frame, version);
-    }
-
-    public void Dispose() => _connection.Dispose();
-
-    private TResponse Parse<TResponse>(byte[] frame, short version)
-        where TResponse : IKafkaMessage<TResponse>
-    {
-        KafkaReader reader = new(frame);
-        ResponseHeader.Read(ref reader, TResponse.Api, version).CorrelationId.ShouldBe(_correlation);
-        var response = TResponse.Read(ref reader, version);
-        reader.Remaining.ShouldBe(0, "the response ends where its frame does");
-        return response;
     }
 }

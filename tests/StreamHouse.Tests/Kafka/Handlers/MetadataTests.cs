@@ -5,6 +5,7 @@ using StreamHouse.FrontEnds.Kafka;
 using StreamHouse.Kafka;
 using StreamHouse.Kafka.Messages;
 using StreamHouse.Tests.Engine;
+using StreamHouse.Tests.KafkaListening;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Kafka.Handlers;
@@ -132,7 +133,7 @@ public sealed class MetadataTests
     public async Task Concurrent_first_uses_create_one_topic()
     {
         await using KafkaRig rig = await KafkaRig.StartAsync();
-        KafkaTestClient[] clients = [.. Enumerable.Range(0, 8).Select(_ => rig.Connect())];
+        RawClient[] clients = [.. Enumerable.Range(0, 8).Select(_ => rig.Connect())];
 
         MetadataResponse[] answers = await Task.WhenAll(clients.Select(c => AskAsync(c, 12, "new")));
 
@@ -250,7 +251,7 @@ public sealed class MetadataTests
         best.ShouldBeLessThan(limit);
     }
 
-    private static Task<MetadataResponse> AskAsync(KafkaTestClient client, short version, params string[] topics) =>
+    private static Task<MetadataResponse> AskAsync(RawClient client, short version, params string[] topics) =>
         client.CallAsync<MetadataRequest, MetadataResponse>(
             new MetadataRequest { Topics = [.. topics.Select(t => new MetadataRequest.Topic { Name = t })] }, version);
 }

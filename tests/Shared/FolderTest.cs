@@ -1,4 +1,4 @@
-namespace StreamHouse.IntegrationTests.Support;
+namespace StreamHouse.SharedTesting;
 
 /// <summary>Gives each test a new, empty folder, and deletes it afterwards.</summary>
 public abstract class FolderTest : IDisposable

@@ -6,17 +6,17 @@ using StreamHouse.Storage.Metadata;
 
 namespace StreamHouse.Tests.Clusters;
 
-/// <summary>A real folder that fails between two writes, so that it stays as a killed process leaves it.</summary>
-/// <param name="inner">The real folder.</param>
-/// <param name="steps">The number of gaps between writes that it lets pass.</param>
-internal sealed class InterruptedFolder(INodeFolder inner, int steps) : INodeFolder
+/// <summary>A real folder of a node, with hooks.</summary>
+internal sealed class HookedFolder(INodeFolder inner) : INodeFolder
 {
-    public const string Fault = "The test has interrupted the process.";
+    /// <summary>Gets the name of each gap between two writes. If it throws, the folder stays as a killed process leaves it.</summary>
+    public Action<string>? InGap { get; init; }
 
-    private readonly List<string> _passed = [];
+    /// <summary>Gets each metadata file that is opened.</summary>
+    public Action<IMetadataFile>? OnOpen { get; init; }
 
-    /// <summary>The gaps that were reached. The last one has failed.</summary>
-    public IReadOnlyList<string> Passed => _passed;
+    /// <summary>Gets the work of each read of the metadata. Like the read, it runs on the caller's thread.</summary>
+    public Action<Delegate>? BeforeRead { get; init; }
 
     public string Path => inner.Path;
 
@@ -40,9 +40,14 @@ internal sealed class InterruptedFolder(INodeFolder inner, int steps) : INodeFol
         Pass($"{NodeRecord.Decode(record.ToArray(), Path)?.Stage}");
     }
 
-    public IRaftLog OpenLog() => new Log(inner.OpenLog(), this);
+    public IRaftLog OpenLog() => InGap is null ? inner.OpenLog() : new Log(inner.OpenLog(), this);
 
-    public IMetadataFile OpenMetadata() => new Metadata(inner.OpenMetadata(), this);
+    public IMetadataFile OpenMetadata()
+    {
+        IMetadataFile file = inner.OpenMetadata();
+        OnOpen?.Invoke(file);
+        return new Metadata(file, this);
+    }
 
     public void SetAside(bool withMetadata)
     {
@@ -50,16 +55,9 @@ internal sealed class InterruptedFolder(INodeFolder inner, int steps) : INodeFol
         Pass("no log");
     }
 
-    private void Pass(string gap)
-    {
-        _passed.Add(gap);
-        if (_passed.Count > steps)
-        {
-            throw new IOException(Fault);
-        }
-    }
+    private void Pass(string gap) => InGap?.Invoke(gap);
 
-    private sealed class Log(IRaftLog log, InterruptedFolder folder) : IRaftLog
+    private sealed class Log(IRaftLog log, HookedFolder folder) : IRaftLog
     {
         public IReadOnlyCollection<StoredGroup> Recover() => log.Recover();
 
@@ -73,9 +71,11 @@ internal sealed class InterruptedFolder(INodeFolder inner, int steps) : INodeFol
         public void Dispose() => log.Dispose();
     }
 
-    private sealed class Metadata(IMetadataFile file, InterruptedFolder folder) : IMetadataFile
+    private sealed class Metadata(IMetadataFile file, HookedFolder folder) : IMetadataFile
     {
         public SqlSession Writer => file.Writer;
+
+        public Task<Exception>? Damaged => file.Damaged;
 
         public void WriteDurably(Action<SqlSession> work)
         {
@@ -84,7 +84,11 @@ internal sealed class InterruptedFolder(INodeFolder inner, int steps) : INodeFol
             folder.Pass("roster");
         }
 
-        public Task<T> ReadAsync<T>(Func<SqlSession, T> work, CancellationToken ct) => file.ReadAsync(work, ct);
+        public Task<T> ReadAsync<T>(Func<SqlSession, T> work, CancellationToken ct)
+        {
+            folder.BeforeRead?.Invoke(work);
+            return file.ReadAsync(work, ct);
+        }
 
         public Task<IMetadataImage> CopyAsync() => file.CopyAsync();
 

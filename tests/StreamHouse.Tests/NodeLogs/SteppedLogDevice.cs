@@ -6,7 +6,7 @@ namespace StreamHouse.Tests.NodeLogs;
 /// A log device on one thread. Operations wait in a queue until the test runs them. A crash keeps synced data and tears the write in progress at
 /// sector boundaries.
 /// </summary>
-internal sealed class MemoryLogDevice : ILogDevice
+internal sealed class SteppedLogDevice : ILogDevice
 {
     private const int SectorBytes = 512;
 
@@ -61,7 +61,7 @@ internal sealed class MemoryLogDevice : ILogDevice
     }
 
     /// <summary>Stops the machine. Returns a new device with the data that is left on disk.</summary>
-    public MemoryLogDevice Crash(Random random)
+    public SteppedLogDevice Crash(Random random)
     {
         if (_queue.TryPeek(out Operation? operation) && operation.Write is var (name, position, data)
              && Files.TryGetValue(name(), out byte[]? content))
@@ -78,7 +78,7 @@ internal sealed class MemoryLogDevice : ILogDevice
     }
 
     /// <summary>Returns a copy of the device with the same files.</summary>
-    public MemoryLogDevice Copy() => new() { Files = Files.ToDictionary(f => f.Key, f => (byte[])f.Value.Clone()) };
+    public SteppedLogDevice Copy() => new() { Files = Files.ToDictionary(f => f.Key, f => (byte[])f.Value.Clone()) };
 
     public IEnumerable<string> LogNames => Files.Keys.Where(n => n.EndsWith(".log", StringComparison.Ordinal)).Order(StringComparer.Ordinal);
 
@@ -155,7 +155,7 @@ internal sealed class MemoryLogDevice : ILogDevice
     private sealed record Operation(Action Execute, (Func<string> Name, long Position, ReadOnlyMemory<byte> Data)? Write);
 
     /// <summary>An open file. It stays usable after a rename, like a file descriptor.</summary>
-    private sealed class MemoryFile(MemoryLogDevice device, string name) : ILogFile
+    private sealed class MemoryFile(SteppedLogDevice device, string name) : ILogFile
     {
         private readonly byte[] _content = device.Files[name];
 
