@@ -26,7 +26,7 @@ internal sealed class QuorumParts
             CancellationTokenSource stop = new();
             QuorumServices services = new(
                 host, cluster, core.Leadership, led, core.Memory,
-                new LeaderCalls(ports, cluster, core.Leadership, core.Start.Guard.CheckAsync, core.Start.Guard.CheckTakenAsync, stop.Token),
+                new QuorumCalls(ports, cluster, core.Leadership, core.Start.Guard.CheckAsync, core.Start.Guard.CheckTakenAsync, stop.Token),
                 options, fleet.Membership.HandOverTimeout,
                 () => fleet.Session.IsSure && !stop.IsCancellationRequested && !core.Latch.Failed.IsCompleted,
                 core.Loops, ports.Clock, logger);

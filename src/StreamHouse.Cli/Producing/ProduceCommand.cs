@@ -107,7 +107,7 @@ internal static class ProduceCommand
                 KeylessPartition = arguments.Length > 1 && limits.Partitions is { } count ? Random.Shared.Next(count) : null,
                 HasSchema = encoder is not null,
             };
-            await using StallWatch watch = new(
+            await using StallNotice watch = new(
                 () => (import.Sent, summary.Done), token => NodeTrouble.DescribeAsync(parse, terminal, token), retries, terminal.Error);
             await using CancellationTokenRegistration told = ct.Register(
                 () => terminal.Error.WriteLine("Interrupted. Waiting for the records in flight. Press Ctrl+C again to stop at once."));

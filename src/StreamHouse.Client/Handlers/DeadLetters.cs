@@ -94,7 +94,7 @@ internal sealed class DeadLetters(StreamHouseClient client, string source, strin
         }
         catch (StreamHouseException e) when (e.Code == StreamHouseErrorCode.TopicAlreadyExists)
         {
-            // Another lane or member was faster.
+            // Another runner or member was faster.
         }
     }
 }

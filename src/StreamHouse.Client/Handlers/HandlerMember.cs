@@ -8,7 +8,7 @@ using StreamHouse.PlainText;
 
 namespace StreamHouse.Client.Handlers;
 
-/// <summary>Reads a topic or its redriven letters as a group member. It releases a partition only after its records have settled in the lanes.</summary>
+/// <summary>Reads a topic or its redriven letters as a group member. It releases a partition only after its records have settled.</summary>
 internal sealed class HandlerMember : IRebalanceListener
 {
     private static readonly TimeSpan CancelTimeMax = TimeSpan.FromSeconds(5), SettleInterval = TimeSpan.FromMilliseconds(5);
@@ -18,15 +18,15 @@ internal sealed class HandlerMember : IRebalanceListener
     private readonly string _topic, _group;
     private readonly HandlerOptions _options;
     private readonly Pipeline _pipeline;
-    private readonly Lanes _lanes;
+    private readonly RecordRunners _runners;
     private readonly StreamHouseClient _client;
     private readonly ConsumerOptions _reading;
     private volatile string? _readFailure;
     private Guid _sourceId;
 
-    public HandlerMember(Pipeline pipeline, Lanes lanes, string topic)
+    public HandlerMember(Pipeline pipeline, RecordRunners runners, string topic)
     {
-        (_pipeline, _lanes, _client, _topic) = (pipeline, lanes, pipeline.Client, topic);
+        (_pipeline, _runners, _client, _topic) = (pipeline, runners, pipeline.Client, topic);
         (_group, _options) = (pipeline.Handlers.Group, pipeline.Handlers.Shared);
         ConsumerOptions given = _options.Consumer ?? _client.ConsumerDefaults;
         bool isShared = _options.Consumer is null || ReadsRedriven;
@@ -105,7 +105,7 @@ internal sealed class HandlerMember : IRebalanceListener
     {
         Consumer consumer = _client.CreateConsumer(_reading with { TopicId = ByteString.CopyFrom(id.ToByteArray(bigEndian: true)) });
         await using ConfiguredAsyncDisposable closing = ((IAsyncDisposable)consumer).OffContext();
-        (consumer.WaitForRoom, _readFailure) = (_lanes.WaitForRoomAsync, null);
+        (consumer.WaitForRoom, _readFailure) = (_runners.WaitForRoomAsync, null);
         consumer.Subscribe([_topic], this);
         try
         {
@@ -174,14 +174,14 @@ internal sealed class HandlerMember : IRebalanceListener
             {
                 consumer.Pause(_topic, [batch.Partition]);
             }
-            else if (!_lanes.Dispatch(batch, progress, ref next))
+            else if (!_runners.Dispatch(batch, progress, ref next))
             {
                 consumer.Seek(_topic, batch.Partition, ConsumerStart.At(next));
             }
         }
         catch (StreamHouseException e)
         {
-            _lanes.Stop(progress, next, e);
+            _runners.Stop(progress, next, e);
         }
     }
 

@@ -5,18 +5,18 @@ using StreamHouse.Client.Async;
 
 namespace StreamHouse.Client.Handlers;
 
-/// <summary>Runs a consumer's handlers while the host runs. The topic and its redriven letters share the lanes.</summary>
+/// <summary>Runs a consumer's handlers while the host runs. The topic and its redriven letters share the runners.</summary>
 internal sealed class HandlerService : BackgroundService, IHealthCheck
 {
-    private readonly Lanes _lanes;
+    private readonly RecordRunners _runners;
     private readonly HandlerMember[] _members;
     private readonly CancellationToken _hostStopping;
 
     public HandlerService(IServiceProvider services, StreamHouseClient client, HandlerSet handlers)
     {
         Pipeline = new Pipeline(services, client, handlers);
-        _lanes = new Lanes(Pipeline);
-        _members = [new(Pipeline, _lanes, handlers.Topic), new(Pipeline, _lanes, Redrives.TopicOf(handlers.Topic, handlers.Group))];
+        _runners = new RecordRunners(Pipeline);
+        _members = [new(Pipeline, _runners, handlers.Topic), new(Pipeline, _runners, Redrives.TopicOf(handlers.Topic, handlers.Group))];
         _hostStopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
     }
 
@@ -35,7 +35,7 @@ internal sealed class HandlerService : BackgroundService, IHealthCheck
         await Task.WhenAny(running).OffContext();
         await ending.CancelAsync().OffContext();
         await Task.WhenAll(running).EndOffContext();
-        _lanes.Complete();
+        _runners.Complete();
         await Pipeline.CloseAsync().OffContext();
         await Task.WhenAll(running).OffContext();
     }

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace StreamHouse.Client.Handlers;
 
-/// <summary>Knows which records of a partition are done, for as long as the member owns it. Lanes finish them out of order. Thread-safe.</summary>
+/// <summary>Knows which records of a partition are done, for as long as the member owns it. Runners finish them out of order. Thread-safe.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "Handlers can outlive the partition with its tokens, and the sources have no timers.")]
 internal sealed class PartitionProgress(TopicPartition partition)
 {
@@ -84,7 +84,7 @@ internal sealed class PartitionProgress(TopicPartition partition)
     }
 
     /// <summary>
-    /// Asks to begin a record. The lane announces it before it reads the limit, and <see cref="Leave"/> lowers the limit before it reads the
+    /// Asks to begin a record. The runner announces it before it reads the limit, and <see cref="Leave"/> lowers the limit before it reads the
     /// announcements. So one of them sees the other.
     /// </summary>
     public bool TryBegin(RecordRun run, long offset)
@@ -110,7 +110,7 @@ internal sealed class PartitionProgress(TopicPartition partition)
         }
     }
 
-    /// <summary>Lets the lanes catch up with the one that is furthest, and no more. The commit then covers exactly what was handled.</summary>
+    /// <summary>Lets the runners catch up with the one that is furthest, and no more. The commit then covers exactly what was handled.</summary>
     public void Leave()
     {
         lock (_gate)

@@ -5,8 +5,8 @@ using StreamHouse.Records;
 namespace StreamHouse.Client.Handlers;
 
 /// <summary>
-/// Copies of records of one partition, which one lane handles in order. The dispatcher fills it, and then the lane owns its buffers. Other threads
-/// read only its progress.
+/// Copies of records of one partition, which one runner handles in order. The dispatcher fills it, and then the runner owns its buffers. Other
+/// threads read only its progress.
 /// </summary>
 internal sealed class RecordRun : IDisposable
 {
@@ -25,7 +25,7 @@ internal sealed class RecordRun : IDisposable
     /// <summary>The offset of the first record that is not done. <see cref="long.MaxValue"/> if all are.</summary>
     public long Next => Volatile.Read(ref _next);
 
-    /// <summary>The offset of the last record that the lane has taken, or -1.</summary>
+    /// <summary>The offset of the last record that the runner has taken, or -1.</summary>
     public long Begun => Volatile.Read(ref _begun);
 
     public ref readonly Entry this[int index] => ref _entries[index];

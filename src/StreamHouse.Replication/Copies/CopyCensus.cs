@@ -38,7 +38,7 @@ internal sealed class CopyCensus(IReadOnlyDictionary<int, NodeStatus> nodes, Clu
     /// <param name="copies">All rows of one object.</param>
     /// <param name="plan">What it needs next.</param>
     /// <param name="isYoung">Whether its last copies may still be in flight. One other copy is enough then.</param>
-    public void Add(IReadOnlyList<CopyRow> copies, CopyPlan plan, bool isYoung)
+    public void Add(IReadOnlyList<CopyRow> copies, RepairPlan plan, bool isYoung)
     {
         Invariant.Check(plan.Target == 0 || plan.Surplus == 0, "Repair never adds and removes copies of an object in one step.");
         Invariant.Check(plan.Surplus == 0 || plan.Missing == 0, "Repair removes no copy of an object that lacks one.");

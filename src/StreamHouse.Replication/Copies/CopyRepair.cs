@@ -113,7 +113,7 @@ internal sealed class CopyRepair(
         List<Task<(bool IsDone, int FailedNode)>> jobs = [];
         while (jobs.Count < FetchesAtOnce && bytes < BytesAtOnce && objects.TryDequeue(out CopyRow[]? copies))
         {
-            CopyPlan plan = PlanOf(copies, nodes);
+            RepairPlan plan = PlanOf(copies, nodes);
             Invariant.Check(copies[0].Key == copies[^1].Key, "A plan concerns the rows of one object.");
             Invariant.Check(plan.Target == 0 || nodes[plan.Target].IsReady, "Only a live member gets a copy.");
             if (plan.Surplus != 0)
@@ -151,8 +151,8 @@ internal sealed class CopyRepair(
         }
     }
 
-    private CopyPlan PlanOf(CopyRow[] copies, IReadOnlyDictionary<int, NodeStatus> nodes) =>
-        IsYoung(copies) ? default : CopyPlan.For(copies, nodes, Wanted);
+    private RepairPlan PlanOf(CopyRow[] copies, IReadOnlyDictionary<int, NodeStatus> nodes) =>
+        IsYoung(copies) ? default : RepairPlan.For(copies, nodes, Wanted);
 
     private bool IsYoung(CopyRow[] copies)
     {

@@ -11,12 +11,12 @@ using StreamHouse.Storage.Metadata;
 namespace StreamHouse.Replication.Leading;
 
 /// <summary>What a leader needs of its node.</summary>
-internal sealed record LeaderParts(RaftGroup Group, ReplicatedTables Tables, RosterBook Book, Greeter Greeter, CopyCalls Copies);
+internal sealed record TenureParts(RaftGroup Group, ReplicatedTables Tables, RosterBook Book, Greeter Greeter, CopyCalls Copies);
 
 /// <summary>One leadership of this node. It answers the calls to the leader, and runs the leader's loops until its tasks stop. Thread-safe.</summary>
 internal sealed class Tenure
 {
-    private readonly LeaderParts _parts;
+    private readonly TenureParts _parts;
     private readonly MetadataDesk _metadata;
     private readonly RollCall _rollCall;
     private readonly NodeDesk _nodes;
@@ -24,7 +24,7 @@ internal sealed class Tenure
     private readonly CopyRepair _repair;
     private readonly Steward _steward;
 
-    private Tenure(long term, RaftSqlExecutor sql, LeaderParts parts, NodeTasks tasks)
+    private Tenure(long term, RaftSqlExecutor sql, TenureParts parts, NodeTasks tasks)
     {
         (Term, Sql, Tasks, _parts) = (term, sql, tasks, parts);
         _metadata = new(sql, term, tasks.Clock);
@@ -45,7 +45,7 @@ internal sealed class Tenure
     public NodeTasks Tasks { get; }
 
     /// <summary>Waits for the entries of earlier leaders, and commits this leader's first recording. Only then may it take calls.</summary>
-    public static async Task<Tenure> BeginAsync(long term, LeaderParts parts, NodeTasks tasks)
+    public static async Task<Tenure> BeginAsync(long term, TenureParts parts, NodeTasks tasks)
     {
         await parts.Group.ReadBarrierAsync(CancellationToken.None);
         RaftSqlExecutor sql = new(parts.Tables, parts.Group, tasks);

@@ -18,7 +18,7 @@ internal sealed class NodeParts
         Greeter = new(Calls, ports.Links, book, tasks);
         Finder = new(Greeter, book, tasks);
         Leader = new(Calls, Finder, ports.Clock);
-        Metadata = RemoteMetadataStore.Create(Leader, new WriteLane(Leader, Finder, book, tasks), failed, ports.Clock);
+        Metadata = RemoteMetadataStore.Create(Leader, new OrderedWrites(Leader, Finder, book, tasks), failed, ports.Clock);
         CopyHolder? holder = ports.Folder is null ? null : new(ports.Folder, Metadata.Store, book, tasks.Logger);
         Copies = new(Calls, Metadata.Store, holder, book);
         Keeper = holder is null ? null : new(holder, Metadata.Store, book, tasks);

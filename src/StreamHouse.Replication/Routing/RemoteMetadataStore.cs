@@ -17,7 +17,7 @@ internal class RemoteMetadataStore : DispatchProxy
     private static readonly LeaderCall Read = new(CallNames.Read, MayRepeat: true);
 
     private LeaderCalls _leader = null!;
-    private WriteLane _writes = null!;
+    private OrderedWrites _writes = null!;
     private Task<Exception> _failed = null!;
     private TimeProvider _clock = null!;
 
@@ -30,7 +30,7 @@ internal class RemoteMetadataStore : DispatchProxy
     /// <param name="writes">Sends the writes.</param>
     /// <param name="failed">See <see cref="IClusterStore.Failed"/>.</param>
     /// <param name="clock">The clock.</param>
-    public static RemoteMetadataStore Create(LeaderCalls leader, WriteLane writes, Task<Exception> failed, TimeProvider clock)
+    public static RemoteMetadataStore Create(LeaderCalls leader, OrderedWrites writes, Task<Exception> failed, TimeProvider clock)
     {
         var store = (RemoteMetadataStore)Create<IClusterMetadata, RemoteMetadataStore>();
         (store._leader, store._writes, store._failed, store._clock) = (leader, writes, failed, clock);

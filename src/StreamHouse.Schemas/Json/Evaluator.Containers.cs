@@ -177,7 +177,7 @@ internal sealed partial class Evaluator
 
     private bool FailIn(string name)
     {
-        _field = $".{JsonText.Shown(name)}{_field}";
+        _field = $".{CompactJson.Shown(name)}{_field}";
         return false;
     }
 

@@ -161,7 +161,7 @@ internal sealed partial class Evaluator(WorkBudget budget)
     private string KeyOf(JsonElement value)
     {
         budget.Spend(2 + (SizeOf(value) / (value.ValueKind == JsonValueKind.String ? 4 : 1)));
-        return JsonText.KeyOf(value);
+        return CompactJson.KeyOf(value);
     }
 
     /// <summary>The result is valid until the next call.</summary>

@@ -31,7 +31,7 @@ internal sealed class JsonSchemaDocument : ParsedSchema
 
     public override string Text { get; }
 
-    public override string NormalizedText => field ??= JsonText.Print(_source.Top.Root, sortsKeys: true);
+    public override string NormalizedText => field ??= CompactJson.Print(_source.Top.Root, sortsKeys: true);
 
     public SchemaNode Root { get; }
 
@@ -48,7 +48,7 @@ internal sealed class JsonSchemaDocument : ParsedSchema
         try
         {
             // The print has no repeated names.
-            text = JsonText.Print(JsonElement.Parse(StrictUtf8.GetBytes(text), Options), sortsKeys: false);
+            text = CompactJson.Print(JsonElement.Parse(StrictUtf8.GetBytes(text), Options), sortsKeys: false);
             root = JsonElement.Parse(StrictUtf8.GetBytes(text), Options);
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or EncoderFallbackException)
@@ -63,7 +63,7 @@ internal sealed class JsonSchemaDocument : ParsedSchema
 
     /// <summary>Java prints numbers anew, such as <c>1E-7</c> for <c>0.0000001</c>.</summary>
     public override bool IsSpellingOf(ParsedSchema other, bool normalize) =>
-        JsonText.SpellingOf(_source.Top.Root, normalize) == JsonText.SpellingOf(((JsonSchemaDocument)other)._source.Top.Root, normalize);
+        CompactJson.SpellingOf(_source.Top.Root, normalize) == CompactJson.SpellingOf(((JsonSchemaDocument)other)._source.Top.Root, normalize);
 
     public override IReadOnlyList<SchemaFault> FindFaults(ParsedSchema writer) => SchemaComparer.FindFaults(((JsonSchemaDocument)writer).Root, Root);
 
@@ -72,5 +72,5 @@ internal sealed class JsonSchemaDocument : ParsedSchema
     public override PayloadType? Find(string name) => name.Length == 0 || name == _type.Name ? _type : null;
 
     private static SchemaSource SourceOf(NamedSchema reference) => (reference.Schema as JsonSchemaDocument)?._source
-        ?? throw new InvalidDataException($"The reference '{JsonText.Shown(reference.Name)}' is not a JSON schema.");
+        ?? throw new InvalidDataException($"The reference '{CompactJson.Shown(reference.Name)}' is not a JSON schema.");
 }

@@ -58,13 +58,13 @@ internal sealed class KeywordReader(SchemaCompiler compiler, SchemaResource reso
             node.Values = [];
             foreach (JsonElement value in list.EnumerateArray())
             {
-                node.Values.TryAdd(JsonText.KeyOf(value), value);
+                node.Values.TryAdd(CompactJson.KeyOf(value), value);
             }
         }
 
         if (Draft >= Draft.Six && values.Any("const") is { } only)
         {
-            string key = JsonText.KeyOf(only);
+            string key = CompactJson.KeyOf(only);
             node.Values = node.Values?.ContainsKey(key) == false ? [] : new() { [key] = only };
         }
     }

@@ -24,7 +24,7 @@ internal sealed partial class SchemaComparer
                 continue;
             }
 
-            string shown = JsonText.Shown(name), step = SchemaNode.StepOf("properties", shown);
+            string shown = CompactJson.Shown(name), step = SchemaNode.StepOf("properties", shown);
             if (!reader.Properties.ContainsKey(name))
             {
                 faults = reader.AdditionalProperties?.Types == JsonTypes.None && reader.PatternProperties.Length == 0
@@ -96,7 +96,7 @@ internal sealed partial class SchemaComparer
         writer.Parts.Exists(part => part.Properties.ContainsKey(name))
             ? "REQUIRED_ATTRIBUTE_ADDED"
             : "REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL",
-        reader, "required", $"The reader requires '{JsonText.Shown(name)}', but the writer may omit it"));
+        reader, "required", $"The reader requires '{CompactJson.Shown(name)}', but the writer may omit it"));
 
     private IEnumerable<string> Missing(Conjunction writer, string[] names) => names.Where(name =>
     {
@@ -114,7 +114,7 @@ internal sealed partial class SchemaComparer
                 string rule =
                     writer.Parts.Exists(part => part.DependentRequired.ContainsKey(name)) ? "DEPENDENCY_ARRAY_EXTENDED" : "DEPENDENCY_ARRAY_ADDED";
                 yield return new(rule, reader, "",
-                    $"The reader requires '{JsonText.Shown(missing)}' with '{JsonText.Shown(name)}', but the writer does not");
+                    $"The reader requires '{CompactJson.Shown(missing)}' with '{CompactJson.Shown(name)}', but the writer does not");
             }
 
             foreach (Fault fault in reader.DependentSchemas.TryGetValue(name, out SchemaNode? schema) ? Compare(having, schema) : [])

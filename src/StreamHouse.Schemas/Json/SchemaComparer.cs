@@ -107,7 +107,7 @@ internal sealed partial class SchemaComparer
             _budget.SpendOn(text);
             yield return !expected.Types.HasFlag(SchemaNode.TypeOf(value)) ? TypeFault(writer.Types, expected.Types, SchemaNode.TypeOf(value), reader)
                 : new(expected.Values is null ? "VALUE_REFUSED" : "ENUM_ARRAY_NARROWED", reader, "",
-                    $"The reader refuses the writer's value {JsonText.Shown(text)}");
+                    $"The reader refuses the writer's value {CompactJson.Shown(text)}");
         }
     }
 

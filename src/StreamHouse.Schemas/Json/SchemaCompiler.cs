@@ -30,7 +30,7 @@ internal sealed class SchemaCompiler(SchemaSource source)
             while (_links.TryDequeue(out (SchemaNode Node, SchemaResource Resource, string Reference) link))
             {
                 (SchemaResource resource, JsonElement target) = _resolver.Find(link.Resource, link.Reference)
-                    ?? throw Invalid(link.Node, $"the $ref '{JsonText.Shown(link.Reference)}' is neither in the schema nor among its references");
+                    ?? throw Invalid(link.Node, $"the $ref '{CompactJson.Shown(link.Reference)}' is neither in the schema nor among its references");
                 link.Node.AllOf = [Read(target, resource, null, link.Reference), .. link.Node.AllOf];
             }
 
@@ -96,7 +96,7 @@ internal sealed class SchemaCompiler(SchemaSource source)
         }
         catch (FormatException e)
         {
-            throw Invalid(node, $"the pattern '{JsonText.Shown(text)}' is refused: {e.Message}");
+            throw Invalid(node, $"the pattern '{CompactJson.Shown(text)}' is refused: {e.Message}");
         }
         catch (BudgetSpentException)
         {

@@ -70,7 +70,7 @@ internal sealed class SchemaNode(SchemaNode? parent, string step)
 
     public JsonTypes Types { get; set; } = JsonTypes.All;
 
-    /// <summary>The values of <c>enum</c> and <c>const</c>, by <see cref="JsonText.KeyOf"/>.</summary>
+    /// <summary>The values of <c>enum</c> and <c>const</c>, by <see cref="CompactJson.KeyOf"/>.</summary>
     public Dictionary<string, JsonElement>? Values { get; set; }
 
     public ValueLimits Limits { get; set; } = ValueLimits.None;
@@ -131,7 +131,7 @@ internal sealed class SchemaNode(SchemaNode? parent, string step)
         [.. AllOf, .. AnyOf, .. OneOf, .. DependentSchemas.Values, .. new[] { Not, If, Then, Else }.OfType<SchemaNode>()];
 
     /// <summary>The place in its document, such as <c>#/properties/price</c>.</summary>
-    public string Path => parent is null ? JsonText.Shown(step) : $"{parent.Path}/{JsonText.Shown(step)}";
+    public string Path => parent is null ? CompactJson.Shown(step) : $"{parent.Path}/{CompactJson.Shown(step)}";
 
     public static string StepOf(string keyword, string name) =>
         $"{keyword}/{name.Replace("~", "~0", StringComparison.Ordinal).Replace("/", "~1", StringComparison.Ordinal)}";

@@ -25,23 +25,23 @@ internal static class MirrorSql
     public static LinkRows Read(SqlSession session) => new(
         session.Query(
             $"SELECT document, version, promoted_partitions FROM mirrors WHERE {OfLiveTopics} ORDER BY topic_id",
-            static row => JsonSerializer.Deserialize(row.Text(0), LinkJson.Default.StoredMirror)! with
+            static row => JsonSerializer.Deserialize(row.Text(0), MirrorJson.Default.StoredMirror)! with
             {
                 Version = row.Long(1),
                 PromotedPartitions = row.Int(2),
             }),
         session.Query(
             "SELECT document, version FROM mirror_patterns ORDER BY id",
-            static row => JsonSerializer.Deserialize(row.Text(0), LinkJson.Default.StoredPattern)! with { Version = row.Long(1) }),
+            static row => JsonSerializer.Deserialize(row.Text(0), MirrorJson.Default.StoredPattern)! with { Version = row.Long(1) }),
         session.Query(
             $"SELECT document, version, replica FROM region_topics WHERE {OfLiveTopics} ORDER BY topic_id",
             static row =>
-                JsonSerializer.Deserialize(row.Text(0), LinkJson.Default.StoredRegion)! with { Version = row.Long(1), Replica = row.Long(2) }));
+                JsonSerializer.Deserialize(row.Text(0), MirrorJson.Default.StoredRegion)! with { Version = row.Long(1), Replica = row.Long(2) }));
 
     /// <summary>Returns the document of one mirror, or null.</summary>
     public static StoredMirror? Find(SqlSession session, TopicId topic) => session.Query(
         "SELECT document FROM mirrors WHERE topic_id = @id",
-        static row => JsonSerializer.Deserialize(row.Text(0), LinkJson.Default.StoredMirror), ("@id", topic.Value)).SingleOrDefault();
+        static row => JsonSerializer.Deserialize(row.Text(0), MirrorJson.Default.StoredMirror), ("@id", topic.Value)).SingleOrDefault();
 
     public static bool Create(
         SqlSession session, TopicDescription topic, IReadOnlyList<ReplicaSet>? replicas, StoredMirror mirror, TopicId? replaced, long producerIdBase,
@@ -146,7 +146,7 @@ internal static class MirrorSql
         }
         if (session.Execute(
             "UPDATE mirrors SET document = @document, version = version + 1 WHERE topic_id = @id AND version = @version",
-            ("@document", JsonSerializer.Serialize(mirror, LinkJson.Default.StoredMirror)), id, ("@version", mirror.Version)) == 0)
+            ("@document", JsonSerializer.Serialize(mirror, MirrorJson.Default.StoredMirror)), id, ("@version", mirror.Version)) == 0)
         {
             return false;
         }
@@ -225,7 +225,7 @@ internal static class MirrorSql
         pattern.Version == 0
             ? "INSERT INTO mirror_patterns (id, version, document) VALUES (@id, @version + 1, @document) ON CONFLICT (id) DO NOTHING"
             : "UPDATE mirror_patterns SET document = @document, version = version + 1 WHERE id = @id AND version = @version",
-        ("@id", pattern.Id), ("@version", pattern.Version), ("@document", JsonSerializer.Serialize(pattern, LinkJson.Default.StoredPattern))) == 1;
+        ("@id", pattern.Id), ("@version", pattern.Version), ("@document", JsonSerializer.Serialize(pattern, MirrorJson.Default.StoredPattern))) == 1;
 
     public static int DeletePattern(SqlSession session, Guid id) => session.Execute("DELETE FROM mirror_patterns WHERE id = @id", ("@id", id));
 
@@ -238,7 +238,7 @@ internal static class MirrorSql
               """
             : "UPDATE region_topics SET document = @document, replica = @replica, version = version + 1 WHERE topic_id = @id AND version = @version",
         ("@id", region.Topic.Value), ("@version", region.Version), ("@replica", region.Replica),
-        ("@document", JsonSerializer.Serialize(region, LinkJson.Default.StoredRegion))) == 1;
+        ("@document", JsonSerializer.Serialize(region, MirrorJson.Default.StoredRegion))) == 1;
 
     /// <summary>Ends the replica id of one active-active topic, or of all, because their logs may have lost records.</summary>
     public static void EndReplicas(SqlSession session, TopicId? topic)
@@ -267,7 +267,7 @@ internal static class MirrorSql
         session.Execute(
             "INSERT INTO mirrors (topic_id, version, promoted_partitions, document) VALUES (@id, @version, 0, @document)",
             ("@id", mirror.Topic.Value), ("@version", mirror.Version + 1),
-            ("@document", JsonSerializer.Serialize(mirror, LinkJson.Default.StoredMirror)));
+            ("@document", JsonSerializer.Serialize(mirror, MirrorJson.Default.StoredMirror)));
         session.Execute($"UPDATE producer_ids SET next_id = @base WHERE next_id < {StoredMirror.ProducerIdMin}", ("@base", producerIdBase));
     }
 }
@@ -277,4 +277,4 @@ internal static class MirrorSql
 [JsonSerializable(typeof(StoredMirror))]
 [JsonSerializable(typeof(StoredPattern))]
 [JsonSerializable(typeof(StoredRegion))]
-internal sealed partial class LinkJson : JsonSerializerContext;
+internal sealed partial class MirrorJson : JsonSerializerContext;

@@ -511,7 +511,7 @@ internal enum EngineBreak
 
     /// <summary>Marks a copy as surplus without counting the others.</summary>
     [CaughtBy("raft nodes", seed: 5, seedsMax: 10)]
-    [Patch("Copies/CopyPlan", "«live.Length == wanted» ?", "false")]
+    [Patch("RepairPlan", "«live.Length == wanted» ?", "false")]
     [Patch("CopySql", "live.Contains(row.Node)) >= «wanted»", "0")]
     DropCopyWithoutCounting,
 
@@ -545,7 +545,7 @@ internal enum EngineBreak
     [CaughtBy("moved objects", seed: 3, seedsMax: 10)]
     [Patch("Steward", "if («mayLeave» &&", "true")]
     [Patch("Steward", "CopySql.IsNeeded(session, id, roster.ShapeOfFolders().Copies, givesUp)", "false")]
-    [Patch("Copies/CopyPlan", "sound.Any(n => n.IsLive)", "sound.Any(n => n.IsReady)")]
+    [Patch("RepairPlan", "sound.Any(n => n.IsLive)", "sound.Any(n => n.IsReady)")]
     LeaveWithOnlyCopies,
 
     /// <summary>Waits for the metadata before it starts its own replica.</summary>
@@ -586,7 +586,7 @@ internal enum EngineBreak
 
     /// <summary>A server takes no new epoch after its writer has closed.</summary>
     [CaughtBy("refused entries", seed: 1, seedsMax: 3)]
-    [Patch("Quorum/Replication/Tenure", "Log.Term && «Log.OpenWriter is not null»", "true")]
+    [Patch("PartitionTenure", "Log.Term && «Log.OpenWriter is not null»", "true")]
     KeepClosedWriter,
 
     /// <summary>A server opens its writer before its Open is applied.</summary>
@@ -618,7 +618,7 @@ internal enum EngineBreak
 
     /// <summary>A server proposes Tiered for batches that the manifest lacks.</summary>
     [CaughtBy("distant move", seed: 1, seedsMax: 3)]
-    [Patch("Quorum/Replication/Tenure", "Trim(«partition.TieredEndOffset»)", "partition.HighWatermark")]
+    [Patch("PartitionTenure", "Trim(«partition.TieredEndOffset»)", "partition.HighWatermark")]
     TrimBeforeManifest,
 
     /// <summary>A group keeps the founders that were wiped before its first election.</summary>
@@ -628,7 +628,7 @@ internal enum EngineBreak
 
     /// <summary>A server does not repeat a refused Tiered.</summary>
     [CaughtBy("refused entries", seed: 1, seedsMax: 3)]
-    [Patch("Quorum/Replication/Tenure", "start < _tieredEnd", "false")]
+    [Patch("PartitionTenure", "start < _tieredEnd", "false")]
     ProposeTieredOnce,
 
     /// <summary>A server stores the present epoch in a snapshot that older batches follow.</summary>
@@ -789,7 +789,7 @@ internal enum EngineBreak
 
     /// <summary>The program stores the batches of transactions as they are.</summary>
     [CaughtBy("planned failover", seed: 1, seedsMax: 30)]
-    [Patch("Mirrors/CopyPlan", "batch.HasProducerId || batch.IsTransactional", "false")]
+    [Patch("CopyPlan", "batch.HasProducerId || batch.IsTransactional", "false")]
     MirrorOpensTransactions,
 
     /// <summary>The program goes on copying after its source was restored.</summary>

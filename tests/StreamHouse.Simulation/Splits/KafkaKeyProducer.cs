@@ -19,27 +19,27 @@ internal sealed class KafkaKeyProducer(SimWorld world, KeyModel model, string na
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
-    private readonly SortedDictionary<int, Lane> _lanes = [];
+    private readonly SortedDictionary<int, Backlog> _backlogs = [];
     private int _partitions = topic.Partitions;
     private TimeSpan _refreshAt;
 
     protected override async Task RunAsync()
     {
-        while (!Finishing || _lanes.Values.Any(lane => lane.Waiting.Count > 0))
+        while (!Finishing || _backlogs.Values.Any(backlog => backlog.Waiting.Count > 0))
         {
             try
             {
                 await RefreshAsync();
                 for (int count = Finishing ? 0
-                    : Random.Between(1, 2) * _partitions; count > 0 && _lanes.Values.Sum(l => l.Waiting.Count) < 20; count--)
+                    : Random.Between(1, 2) * _partitions; count > 0 && _backlogs.Values.Sum(b => b.Waiting.Count) < 20; count--)
                 {
                     KeyedRecord record = model.Make(Name, Random, World.Kernel.Now);
                     int partition = KeyPartitioner.PartitionOf(record.KeyBytes, _partitions, hash);
-                    (_lanes.TryGetValue(partition, out Lane? lane) ? lane : _lanes[partition] = new Lane()).Waiting.Add(record);
+                    (_backlogs.TryGetValue(partition, out Backlog? backlog) ? backlog : _backlogs[partition] = new Backlog()).Waiting.Add(record);
                 }
-                foreach ((int partition, Lane lane) in _lanes.Where(l => l.Value.Waiting.Count > 0).Reverse())
+                foreach ((int partition, Backlog backlog) in _backlogs.Where(b => b.Value.Waiting.Count > 0).Reverse())
                 {
-                    await SendAsync(partition, lane);
+                    await SendAsync(partition, backlog);
                 }
                 await PauseAsync(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(isPrompt ? 100 : 900));
             }
@@ -61,13 +61,13 @@ internal sealed class KafkaKeyProducer(SimWorld world, KeyModel model, string na
         }
     }
 
-    private async Task SendAsync(int partition, Lane lane)
+    private async Task SendAsync(int partition, Backlog backlog)
     {
-        lane.ProducerId ??= await Link.Connection.CallAsync(b => b.Partitions.NewProducerIdAsync(CancellationToken.None), Timeout);
-        lane.Count = lane.Count > 0 ? lane.Count : Math.Min(lane.Waiting.Count, isPrompt ? 1 : Random.Between(1, 5));
-        List<KeyedRecord> records = lane.Waiting[..lane.Count];
+        backlog.ProducerId ??= await Link.Connection.CallAsync(b => b.Partitions.NewProducerIdAsync(CancellationToken.None), Timeout);
+        backlog.Count = backlog.Count > 0 ? backlog.Count : Math.Min(backlog.Waiting.Count, isPrompt ? 1 : Random.Between(1, 5));
+        List<KeyedRecord> records = backlog.Waiting[..backlog.Count];
         byte[] batch =
-            Encode(records, new RecordBatchOptions { ProducerId = lane.ProducerId.Value, ProducerEpoch = 0, BaseSequence = lane.Sequence });
+            Encode(records, new RecordBatchOptions { ProducerId = backlog.ProducerId.Value, ProducerEpoch = 0, BaseSequence = backlog.Sequence });
         AppendResult result = await Link.Connection.CallAsync(b => Requests.AppendAsync(b, new(topic.Id, partition), batch, Acks.All), Timeout);
         World.Kernel.Trace.Add(Name, $"{records[0].Number} and {records.Count - 1} more to {partition}: {result.Error} {result.BaseOffset}");
         if (!isPrompt && Random.Chance(0.1))
@@ -89,12 +89,12 @@ internal sealed class KafkaKeyProducer(SimWorld world, KeyModel model, string na
             record.IsRefused = result.Error == BrokerErrorCode.KeyMoved;
             record.Acknowledged = record.IsRefused ? null : (partition, result.BaseOffset + index, World.Kernel.Now);
         }
-        lane.Waiting.RemoveRange(0, lane.Count);
-        (lane.Sequence, lane.Count) = (lane.Sequence + lane.Count, 0);
+        backlog.Waiting.RemoveRange(0, backlog.Count);
+        (backlog.Sequence, backlog.Count) = (backlog.Sequence + backlog.Count, 0);
         if (result.Error == BrokerErrorCode.KeyMoved)
         {
             // The server ends the connection, and the client takes a new epoch.
-            (lane.ProducerId, lane.Sequence, _refreshAt) = (null, 0, TimeSpan.Zero);
+            (backlog.ProducerId, backlog.Sequence, _refreshAt) = (null, 0, TimeSpan.Zero);
         }
     }
 
@@ -108,7 +108,7 @@ internal sealed class KafkaKeyProducer(SimWorld world, KeyModel model, string na
         return builder.Build(options).ToArray();
     }
 
-    private sealed class Lane
+    private sealed class Backlog
     {
         public List<KeyedRecord> Waiting { get; } = [];
 

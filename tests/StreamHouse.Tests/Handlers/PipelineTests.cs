@@ -240,7 +240,7 @@ public sealed class PipelineTests : PipelineRig
         TaskCompletionSource gate = new(TaskCreationOptions.RunContinuationsAsynchronously);
         IHost host = await StartAsync<Gated>(isQueue: false, services => services.AddSingleton(new Gated(gate.Task, _steps)), o => o.BatchSize = 3);
 
-        // A record of another lane shows that the consumer has passed the one before it.
+        // A record of another runner shows that the consumer has passed the one before it.
         for (int id = 0; id < 5; id++)
         {
             await Producer.SendAsync("orders", "busy", new Order(id), partition: 0);

@@ -248,13 +248,13 @@ public sealed class CopierTests : IAsyncLifetime
     {
         _source.Show(0, 1, At(0, "a"));
         await CreateAsync(Durability.Local, 1);
-        _source.RefusesLanes = true;
+        _source.RefusesConnections = true;
         await _rig.RestartAsync();
 
         await _rig.Broker.Mirrors.PromoteAsync("t", Promotion.Planned, Ct);
 
         await Eventually.TrueAsync(async () => (await StatusAsync()).Problem?.Contains("not compared its history") == true);
-        _source.RefusesLanes = false;
+        _source.RefusesConnections = false;
         await Eventually.TrueAsync(async () => (await StatusAsync()).State == MirroringState.Promoted);
     }
 

@@ -19,8 +19,8 @@ internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
 
     public IReadOnlyDictionary<string, string>? Settings { get; set; }
 
-    /// <summary>Whether only the calls that need no lane work.</summary>
-    public bool RefusesLanes { get; set; }
+    /// <summary>Whether only the calls that need no connection to a broker work.</summary>
+    public bool RefusesConnections { get; set; }
 
     public bool RefusesSettings { get; set; }
 
@@ -78,7 +78,7 @@ internal sealed class ScriptedSource : IRemoteLog, IRemoteBroker
                 : new RemoteTopic(name, name == Replaced ? Guid.AllBitsSet : FirstId, [.. Enumerable.Repeat(new RemoteLeader(1, -1), Partitions)]))]));
 
     public Task<IRemoteBroker> ConnectAsync(int broker, CancellationToken ct) =>
-        RefusesLanes ? throw new LinkException("It is away.") : Task.FromResult<IRemoteBroker>(this);
+        RefusesConnections ? throw new LinkException("It is away.") : Task.FromResult<IRemoteBroker>(this);
 
     public Task<IReadOnlyList<long>> ReadEndsAsync(IReadOnlyList<RemotePartition> partitions, CancellationToken ct)
     {

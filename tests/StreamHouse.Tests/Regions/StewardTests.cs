@@ -103,7 +103,7 @@ public sealed class StewardTests : IAsyncLifetime
     public async Task Offsets_wait_for_a_mirror_that_was_created_while_they_were_read()
     {
         Lazy<Task> created = new(() => CreateAsync("output"));
-        _source.RefusesLanes = true;
+        _source.RefusesConnections = true;
         _source.Groups = ["pipeline"];
         _source.ReadCommit = async _ =>
         {

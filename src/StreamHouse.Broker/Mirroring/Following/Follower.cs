@@ -7,8 +7,8 @@ using StreamHouse.PlainText;
 namespace StreamHouse.Broker.Mirroring.Following;
 
 /// <summary>
-/// A led partition's reading of one partition of a source. A <see cref="LinkReader{T}"/> gives it to one lane at a time, and only that lane calls the
-/// abstract methods. Any thread may read and change the report.
+/// A led partition's reading of one partition of a source. A <see cref="LinkReader{T}"/> gives it to one fetcher at a time, and only that fetcher
+/// calls the abstract methods. Any thread may read and change the report.
 /// </summary>
 /// <param name="writer">The local partition.</param>
 /// <param name="sourceTopic">The topic's name at the source.</param>
@@ -32,13 +32,13 @@ internal abstract class Follower(PartitionWriter writer, string sourceTopic, Lin
 
     public RemotePartition Source { get; } = new(sourceTopic, writer.Partition.Partition);
 
-    /// <summary>The source's topic id and leader epoch, as the lane has last seen them.</summary>
+    /// <summary>The source's topic id and leader epoch, as the fetcher has last seen them.</summary>
     public RemoteRead Target { get; set; }
 
     /// <summary>The attempts in a row that have failed.</summary>
     public int Failures { get; set; }
 
-    /// <summary>Whether the lane's source is known to continue what was read so far.</summary>
+    /// <summary>Whether the fetcher's source is known to continue what was read so far.</summary>
     public bool IsChecked
     {
         get => _isChecked;

@@ -5,12 +5,12 @@ using StreamHouse.Contracts.Diagnostics;
 
 namespace StreamHouse.Broker.Mirroring.Following;
 
-/// <summary>Decides which newcomers of a lane may read from its broker, and sets <see cref="Follower.IsChecked"/> for them.</summary>
+/// <summary>Decides which newcomers of a fetcher may read from its broker, and sets <see cref="Follower.IsChecked"/> for them.</summary>
 internal delegate Task FollowerCheck<T>(IRemoteLog remote, IRemoteBroker broker, RemoteCluster cluster, List<T> followers, CancellationToken ct);
 
 /// <summary>
-/// Reads from one link for followers of one kind. It gives each follower to the <see cref="Lane{T}"/> of its source's leader, and gets it back after
-/// any trouble. Thread-safe.
+/// Reads from one link for followers of one kind. It gives each follower to the <see cref="SourceFetcher{T}"/> of its source's leader, and gets it
+/// back after any trouble. Thread-safe.
 /// </summary>
 internal sealed class LinkReader<T>(IRemoteLog remote, FollowerCheck<T> check, LinkServices services)
     where T : Follower
@@ -21,7 +21,7 @@ internal sealed class LinkReader<T>(IRemoteLog remote, FollowerCheck<T> check, L
     private readonly Lock _lock = new();
     private readonly List<(T Follower, long Since, TimeSpan Pause)> _idle = [];
 
-    // The followers that each running lane has not picked up yet, by broker.
+    // The followers that each running fetcher has not picked up yet, by broker.
     private readonly Dictionary<int, List<T>> _inboxes = [];
     private readonly AsyncSignal _wake = new(services.Clock);
     private long _receivedBytes;
@@ -33,7 +33,7 @@ internal sealed class LinkReader<T>(IRemoteLog remote, FollowerCheck<T> check, L
     /// <summary>Looks at the idle followers, because one may be wanted now.</summary>
     public void Wake() => _wake.Set();
 
-    /// <summary>Adds a follower that is new, or that a lane has returned. A follower waits after a failure.</summary>
+    /// <summary>Adds a follower that is new, or that a fetcher has returned. A follower waits after a failure.</summary>
     public void Add(T follower, bool hasFailed = false)
     {
         follower.IsChecked = false;
@@ -46,12 +46,12 @@ internal sealed class LinkReader<T>(IRemoteLog remote, FollowerCheck<T> check, L
         _wake.Set();
     }
 
-    /// <summary>Returns a lane's newcomers. If there are none and <paramref name="isEnding"/>, or if it has failed, the lane is removed.</summary>
+    /// <summary>Returns a fetcher's newcomers. If there are none and <paramref name="isEnding"/>, or if it has failed, it is removed.</summary>
     public List<T> TakeInbox(int broker, bool isEnding, bool hasFailed = false)
     {
         lock (_lock)
         {
-            Invariant.Check(_inboxes.TryGetValue(broker, out List<T>? inbox), "A running lane has an inbox.", services.Loops.Latch);
+            Invariant.Check(_inboxes.TryGetValue(broker, out List<T>? inbox), "A running fetcher has an inbox.", services.Loops.Latch);
             List<T> newcomers = [.. inbox];
             inbox.Clear();
             _ = (hasFailed || (isEnding && newcomers.Count == 0)) && _inboxes.Remove(broker);
@@ -117,7 +117,7 @@ internal sealed class LinkReader<T>(IRemoteLog remote, FollowerCheck<T> check, L
         foreach (T follower in followers)
         {
             Invariant.Check(!follower.IsChecked, "A follower is checked again on each connection.", services.Loops.Latch);
-            if (Lane<T>.FindLeader(topics, follower, out string? problem) is not { } leader)
+            if (SourceFetcher<T>.FindLeader(topics, follower, out string? problem) is not { } leader)
             {
                 Return(follower, problem!);
                 continue;
@@ -131,7 +131,7 @@ internal sealed class LinkReader<T>(IRemoteLog remote, FollowerCheck<T> check, L
                 _inboxes[leader.Broker].Add(follower);
             }
         }
-        opened.ForEach(broker => services.Tasks.Add(new Lane<T>(this, remote, broker, check, services).RunAsync(ct)));
+        opened.ForEach(broker => services.Tasks.Add(new SourceFetcher<T>(this, remote, broker, check, services).RunAsync(ct)));
     }
 
     /// <summary>Takes back a follower that could not read.</summary>

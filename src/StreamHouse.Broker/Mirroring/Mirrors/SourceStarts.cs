@@ -62,7 +62,7 @@ internal static class SourceStarts
     public static string? FindLast(IReadOnlyDictionary<string, string>? settings) =>
         ServerStarts.FindLast(settings?.GetValueOrDefault(LinkFacts.Starts));
 
-    /// <summary>Returns the copiers that may go on. The lane checks the others again later.</summary>
+    /// <summary>Returns the copiers that may go on. The fetcher checks the others again later.</summary>
     public static async Task<List<Copier>> KeepSoundAsync(LinkServices services, IRemoteLog remote, List<Copier> copiers, CancellationToken ct)
     {
         List<Copier> sound = [.. copiers];

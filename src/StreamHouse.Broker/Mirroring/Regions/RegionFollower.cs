@@ -56,14 +56,14 @@ internal sealed class RegionFollower(
 
     private KeyMerger Merger => KeyMerger.Of(Writer)!;
 
-    /// <summary>Sets the position. For its lane only.</summary>
+    /// <summary>Sets the position. For its fetcher only.</summary>
     public void Resume(RegionPosition position)
     {
         Invariant.Check(position.Offset >= 0, "A position is never negative.", latch);
         (_hasCaughtUp, _firstEnd, _committed, _resumed, _reached) = (false, null, null, position, position);
     }
 
-    /// <summary>Notes the present end of the other region's log. For its lane only.</summary>
+    /// <summary>Notes the present end of the other region's log. For its fetcher only.</summary>
     public void NoteEnd(long end)
     {
         if (!_hasCaughtUp && Position >= (_firstEnd ??= end))

@@ -107,7 +107,7 @@ internal sealed class RegionPeer(TopicId topic, string name, string own, Replica
         }
         catch (Exception e) when (e is LinkException or BrokerException)
         {
-            // The lanes report a source that is away. A partition that has closed has a new leader.
+            // The fetchers report a source that is away. A partition that has closed has a new leader.
             CommitProblem = e is LinkException ? Follower.Shorten($"The position cannot be stored there. {e.Message}") : null;
         }
     }

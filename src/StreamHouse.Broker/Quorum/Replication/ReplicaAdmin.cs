@@ -26,7 +26,7 @@ internal sealed class ReplicaAdmin(
     {
         await announce();
         await AwaitOpenAsync(partitions, needsFirst: false, FoundingWait, CancellationToken.None);
-        await (LeaderCalls.IsLarge(cluster.View) ? announce() : Task.CompletedTask);
+        await (QuorumCalls.IsLarge(cluster.View) ? announce() : Task.CompletedTask);
     }
 
     public async Task<IReadOnlyDictionary<TopicPartition, PartitionReplicas>> DescribeAsync(

@@ -17,7 +17,7 @@ internal sealed class ReplicaDriver(LocalReplica replica, ReplicaKey me, QuorumS
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
-    private volatile Tenure? _tenure;
+    private volatile PartitionTenure? _tenure;
     private long? _deposedAt;
     private long _stuckTerm = -1;
     private (long Term, long At) _refused;
@@ -126,7 +126,7 @@ internal sealed class ReplicaDriver(LocalReplica replica, ReplicaKey me, QuorumS
             Volatile.Write(ref _stuckTerm, term);
             return Patience;
         }
-        Tenure tenure = _tenure = new Tenure(replica, me, lease, services, term);
+        PartitionTenure tenure = _tenure = new PartitionTenure(replica, me, lease, services, term);
         List<TailEntry>? tail = replica.TryAttach(tenure.Log);
         bool isOpen = tail is not null && services.Leadership.TryOpen(lease.Holder!.Value, () => OpenWriter(lease, tenure.Log, tail));
         tail?.ForEach(static batch => batch.Release());

@@ -7,12 +7,12 @@ namespace StreamHouse.Replication.Copies;
 /// <param name="Missing">How many copies it lacks on the nodes that stay.</param>
 /// <param name="Target">The node that should fetch it. 0 if none should, or none can.</param>
 /// <param name="Surplus">The node whose copy should go. 0 for none.</param>
-internal readonly record struct CopyPlan(int Missing, int Target, int Surplus)
+internal readonly record struct RepairPlan(int Missing, int Target, int Surplus)
 {
     /// <param name="copies">All rows of the object.</param>
     /// <param name="nodes">The nodes that have not left, by id.</param>
     /// <param name="wanted">The copies of each object.</param>
-    public static CopyPlan For(IReadOnlyList<CopyRow> copies, IReadOnlyDictionary<int, NodeStatus> nodes, int wanted)
+    public static RepairPlan For(IReadOnlyList<CopyRow> copies, IReadOnlyDictionary<int, NodeStatus> nodes, int wanted)
     {
         NodeStatus[] sound = HoldersOf(CopyState.Sound);
         if (sound.Length == 0)

@@ -5,7 +5,7 @@ using System.Text.Json;
 namespace StreamHouse.Schemas.Json;
 
 /// <summary>Prints compact JSON. The registry stores hashes of this text, so it must not depend on the runtime's tables of characters.</summary>
-internal static class JsonText
+internal static class CompactJson
 {
     private const int ShownCharsMax = 100;
 

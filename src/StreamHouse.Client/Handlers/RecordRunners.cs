@@ -5,27 +5,27 @@ using StreamHouse.Records;
 
 namespace StreamHouse.Client.Handlers;
 
-/// <summary>Spreads records over lanes that run side by side. A key always takes the same lane, which keeps its order. Thread-safe.</summary>
-internal sealed class Lanes
+/// <summary>Spreads records over runners that run side by side. A key always goes to the same runner, which keeps its order. Thread-safe.</summary>
+internal sealed class RecordRunners
 {
     private const long WaitingBytesMax = 4 << 20, DispatchBytesMax = 16 << 20;
 
-    private readonly Channel<(PartitionProgress, RecordRun)>[] _lanes;
+    private readonly Channel<(PartitionProgress, RecordRun)>[] _channels;
     private readonly Channel<bool> _freed = Channel.CreateBounded<bool>(1);
     private readonly Lock _dispatching = new(), _joining = new();
-    private readonly Dictionary<(int Lane, PartitionProgress), RecordRun> _untaken = [];
+    private readonly Dictionary<(int Runner, PartitionProgress), RecordRun> _untaken = [];
     private readonly RecordRun?[] _filling;
     private readonly Pipeline _pipeline;
     private long _waitingBytes;
     private uint _keyless;
 
-    public Lanes(Pipeline pipeline)
+    public RecordRunners(Pipeline pipeline)
     {
         (_pipeline, _filling) = (pipeline, new RecordRun[pipeline.Handlers.Shared.Parallelism]);
-        _lanes = [.. _filling.Select(_ => Channel.CreateUnbounded<(PartitionProgress, RecordRun)>(new() { SingleReader = true }))];
-        foreach (int lane in Enumerable.Range(0, _lanes.Length))
+        _channels = [.. _filling.Select(_ => Channel.CreateUnbounded<(PartitionProgress, RecordRun)>(new() { SingleReader = true }))];
+        foreach (int runner in Enumerable.Range(0, _channels.Length))
         {
-            _ = Task.Run(() => ServeAsync(lane));
+            _ = Task.Run(() => ServeAsync(runner));
         }
     }
 
@@ -40,7 +40,7 @@ internal sealed class Lanes
         _freed.Writer.TryWrite(true);
     }
 
-    /// <summary>Copies a batch into the lanes. A batch that decompresses to very much is taken only in part.</summary>
+    /// <summary>Copies a batch for the runners. A batch that decompresses to very much is taken only in part.</summary>
     /// <param name="next">Moves past each record that is taken, also if a later one is damaged.</param>
     /// <returns>Whether the whole batch was taken.</returns>
     public bool Dispatch(ConsumedBatch batch, PartitionProgress progress, ref long next)
@@ -55,7 +55,7 @@ internal sealed class Lanes
                 {
                     return false;
                 }
-                // The partitioners use other hashes. With theirs, the keys of a partition would share a few lanes.
+                // The partitioners use other hashes. With theirs, the keys of a partition would share a few runners.
                 uint hash = record.IsKeyNull ? _keyless++ : (Crc32C.Compute(record.Key.Span) * 0x9E3779B1) >> 16;
                 bytes += (_filling[hash % (uint)_filling.Length] ??= new RecordRun()).Add(record);
                 next = record.Offset + 1;
@@ -68,8 +68,8 @@ internal sealed class Lanes
         }
     }
 
-    /// <summary>Lets the lanes end when they are empty.</summary>
-    public void Complete() => Array.ForEach(_lanes, lane => lane.Writer.TryComplete());
+    /// <summary>Lets the runners end when they have no records left.</summary>
+    public void Complete() => Array.ForEach(_channels, channel => channel.Writer.TryComplete());
 
     /// <summary>Counts a run as waiting and unfinished.</summary>
     public void Open(PartitionProgress progress, RecordRun run)
@@ -99,40 +99,40 @@ internal sealed class Lanes
 
     private void HandOver(PartitionProgress progress)
     {
-        for (int lane = 0; lane < _filling.Length; lane++)
+        for (int runner = 0; runner < _filling.Length; runner++)
         {
-            if (_filling[lane] is { } run && !TryJoin(lane, progress, run))
+            if (_filling[runner] is { } run && !TryJoin(runner, progress, run))
             {
                 Open(progress, run);
-                _lanes[lane].Writer.TryWrite((progress, run));
+                _channels[runner].Writer.TryWrite((progress, run));
             }
-            _filling[lane] = null;
+            _filling[runner] = null;
         }
     }
 
-    // Records that arrive one by one while their lane is busy still reach a batch handler together.
-    private bool TryJoin(int lane, PartitionProgress progress, RecordRun run)
+    // Records that arrive one by one while their runner is busy still reach a batch handler together.
+    private bool TryJoin(int runner, PartitionProgress progress, RecordRun run)
     {
         using Lock.Scope alone = _joining.EnterScope();
-        if (_untaken.TryGetValue((lane, progress), out RecordRun? last) && last.Count < _pipeline.Handlers.BatchSize && last.Precedes(run))
+        if (_untaken.TryGetValue((runner, progress), out RecordRun? last) && last.Count < _pipeline.Handlers.BatchSize && last.Precedes(run))
         {
             Interlocked.Add(ref _waitingBytes, last.Absorb(run));
             return true;
         }
-        _untaken[(lane, progress)] = run;
+        _untaken[(runner, progress)] = run;
         return false;
     }
 
     private async Task ServeAsync(int number)
     {
-        Lane lane = new(_pipeline, this);
-        await foreach ((PartitionProgress progress, RecordRun run) in _lanes[number].Reader.ReadAllAsync().OffContext())
+        RecordRunner runner = new(_pipeline, this);
+        await foreach ((PartitionProgress progress, RecordRun run) in _channels[number].Reader.ReadAllAsync().OffContext())
         {
             lock (_joining)
             {
                 _untaken.Remove((number, progress));
             }
-            await lane.HandleAsync(progress, run).OffContext();
+            await runner.HandleAsync(progress, run).OffContext();
             Close(progress, run);
         }
     }

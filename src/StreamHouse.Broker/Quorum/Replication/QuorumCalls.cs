@@ -5,7 +5,7 @@ using StreamHouse.Broker.Metadata;
 namespace StreamHouse.Broker.Quorum.Replication;
 
 /// <summary>The calls of this server's replicas to the metadata and to the other servers. Many replicas share one call. Thread-safe.</summary>
-internal sealed class LeaderCalls
+internal sealed class QuorumCalls
 {
     private readonly BrokerPorts _ports;
     private readonly ClusterFollower _cluster;
@@ -20,7 +20,7 @@ internal sealed class LeaderCalls
 
     /// <param name="checkDatabase">Throws if the database is no longer the one that this server started on.</param>
     /// <param name="checkTaken">Throws if leases show that the database has lost commits.</param>
-    public LeaderCalls(
+    public QuorumCalls(
         BrokerPorts ports, ClusterFollower cluster, Leadership leadership, Func<CancellationToken, Task> checkDatabase,
         Func<IReadOnlyList<Lease>, CancellationToken, Task> checkTaken, CancellationToken stopping)
     {

@@ -1,7 +1,7 @@
 namespace StreamHouse.Cli.Producing;
 
 /// <summary>Tells the user why records wait, long before their delivery times out.</summary>
-internal sealed class StallWatch : IAsyncDisposable
+internal sealed class StallNotice : IAsyncDisposable
 {
     /// <summary>Reasons name their partition, so one stall can have thousands.</summary>
     private const int ReasonsMax = 3;
@@ -15,7 +15,7 @@ internal sealed class StallWatch : IAsyncDisposable
     /// <param name="explain">Returns the cause of a stall, or null if it knows none.</param>
     /// <param name="retries">The errors after which the producer has sent a batch again.</param>
     /// <param name="error">Gets each cause once.</param>
-    public StallWatch(Func<(long Sent, long Done)> count, Func<CancellationToken, Task<string?>> explain, RetryReasons retries, TextWriter error) =>
+    public StallNotice(Func<(long Sent, long Done)> count, Func<CancellationToken, Task<string?>> explain, RetryReasons retries, TextWriter error) =>
         _watching = WatchAsync(count, explain, retries, error);
 
     public async ValueTask DisposeAsync()

@@ -7,9 +7,9 @@ namespace StreamHouse.Broker.Mirroring.Following;
 
 /// <summary>
 /// Fetches from one broker of a source, over one connection, with one response in memory. Each follower is checked on that connection before its
-/// first fetch. The lane ends when the connection fails, or when it has no followers.
+/// first fetch. The fetcher ends when the connection fails, or when it has no followers.
 /// </summary>
-internal sealed class Lane<T>(LinkReader<T> reader, IRemoteLog remote, int brokerId, FollowerCheck<T> check, LinkServices services)
+internal sealed class SourceFetcher<T>(LinkReader<T> reader, IRemoteLog remote, int brokerId, FollowerCheck<T> check, LinkServices services)
     where T : Follower
 {
     private const int FetchBytesMax = 15 << 20;
@@ -133,7 +133,7 @@ internal sealed class Lane<T>(LinkReader<T> reader, IRemoteLog remote, int broke
         foreach (T follower in _members)
         {
             Invariant.Check(
-                follower.Target.Partition == follower.Source, "A lane fetches only for followers that it has admitted.", services.Loops.Latch);
+                follower.Target.Partition == follower.Source, "A fetcher fetches only for followers that it has admitted.", services.Loops.Latch);
             ByteRate? rate = follower.Rate;
             if (rate?.Delay is { Ticks: > 0 } delay)
             {

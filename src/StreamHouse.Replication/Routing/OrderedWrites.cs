@@ -11,7 +11,7 @@ namespace StreamHouse.Replication.Routing;
 /// Sends this process's writes to the leader in the order of their calls. The writes that wait form the next batch, and one batch is in flight.
 /// A write that has failed never takes effect after a later one. Thread-safe.
 /// </summary>
-internal sealed class WriteLane
+internal sealed class OrderedWrites
 {
     private const int WaitingMax = 65_536;
     private const int BatchWritesMax = 512;
@@ -29,7 +29,7 @@ internal sealed class WriteLane
     private long _sent;
     private bool _isClosed;
 
-    public WriteLane(LeaderCalls leader, LeaderFinder finder, RosterBook book, NodeTasks tasks)
+    public OrderedWrites(LeaderCalls leader, LeaderFinder finder, RosterBook book, NodeTasks tasks)
     {
         (_leader, _finder, _book, _clock, _wake) = (leader, finder, book, tasks.Clock, new(tasks.Clock));
         tasks.Run("writes", RunAsync);

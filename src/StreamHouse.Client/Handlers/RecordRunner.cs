@@ -9,10 +9,10 @@ namespace StreamHouse.Client.Handlers;
 
 /// <summary>
 /// Brings each of a consumer's records to an end: its handler succeeds, it becomes a dead letter, or its partition stops. A record that must wait
-/// steps aside with the later ones of its key. Otherwise a few poison records would fill all lanes, and look like an outage.
+/// steps aside with the later ones of its key. Otherwise a few poison records would block all runners, and look like an outage.
 /// </summary>
 /// <remarks>It handles one run at a time. The records that have stepped aside take turns with that run, so only one handler runs.</remarks>
-internal sealed class Lane(Pipeline pipeline, Lanes lanes)
+internal sealed class RecordRunner(Pipeline pipeline, RecordRunners runners)
 {
     private readonly AsyncLock _turn = new();
 
@@ -61,7 +61,7 @@ internal sealed class Lane(Pipeline pipeline, Lanes lanes)
         }
         catch (Exception e)
         {
-            lanes.Stop(progress, run.Next, e);
+            runners.Stop(progress, run.Next, e);
         }
         ClientMetrics.Handled(progress.Partition, pipeline.Handlers.Group, "done", index - aside);
     }
@@ -76,7 +76,7 @@ internal sealed class Lane(Pipeline pipeline, Lanes lanes)
     {
         RecordRun alone = run.CopyOf(index);
         job.Record = progress.JobOf(alone, 0).Record;
-        lanes.Open(progress, alone);
+        runners.Open(progress, alone);
         Task finishing = FinishAsideAsync(progress, alone, job, verdict, earlier ?? Task.CompletedTask);
         if (run[index].KeyBytes >= 0)
         {
@@ -97,9 +97,9 @@ internal sealed class Lane(Pipeline pipeline, Lanes lanes)
         }
         catch (Exception e)
         {
-            lanes.Stop(progress, alone.Next, e);
+            runners.Stop(progress, alone.Next, e);
         }
-        lanes.Close(progress, alone);
+        runners.Close(progress, alone);
     }
 
     // Returns false if the partition has stopped or left before the run's next record.

@@ -10,7 +10,7 @@ using StreamHouse.Contracts.Partitions;
 namespace StreamHouse.Broker.Quorum.Replication;
 
 /// <summary>A leader's work beside one open writer: it reports lagging replicas, carries out moves, and hands over. For the driver only.</summary>
-internal sealed class Tenure
+internal sealed class PartitionTenure
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MovingInterval = TimeSpan.FromMilliseconds(20);
@@ -28,7 +28,7 @@ internal sealed class Tenure
     private long? _failedHandOverAt;
     private (long Revision, long Since) _unchanged;
 
-    public Tenure(LocalReplica replica, ReplicaKey me, Lease taken, QuorumServices services, long term)
+    public PartitionTenure(LocalReplica replica, ReplicaKey me, Lease taken, QuorumServices services, long term)
     {
         (_replica, _me, _taken, _holder, _services) = (replica, me, taken, taken.Holder, services);
         (Log, Followers) = (new WriterLog(replica, term, taken.Epoch, services), new Followers(replica, me, services));
