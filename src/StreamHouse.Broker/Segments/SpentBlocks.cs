@@ -19,8 +19,10 @@ internal sealed class SpentBlocks(int blocksMax, int sharedRounds)
         if (block.Spent is not null)
         {
             _roundsLeft = sharedRounds;
+            return;
         }
-        else if ((block.SentBytes += bytes) >= block.End - Math.Max(block.Start, SegmentLayout.HeaderBytes))
+        block.SentBytes += bytes;
+        if (block.SentBytes >= block.End - Math.Max(block.Start, SegmentLayout.HeaderBytes))
         {
             block.Spent = _spent.AddLast(block);
         }

@@ -70,7 +70,8 @@ internal static class RedriveCommand
         long count = 0;
         await foreach (ConsumedRecord letter in ReadAsync(client, letters, ct))
         {
-            if (NameOf(letter) is var name && wanted.Contains(name))
+            string name = NameOf(letter);
+            if (wanted.Contains(name))
             {
                 RecordHeader[] headers = [.. letter.Headers, RecordHeader.FromText(LetterHeader, name)];
                 await producer.EnqueueAsync(target, letter.Key, letter.Value, headers, ct: ct);

@@ -39,9 +39,11 @@ internal static class CheckCommand
                     Write(terminal, parse.GetValue(output), check);
                     return isYes ? ExitCode.Success : ExitCode.Failure;
                 }
-                if (ForeignText.Printable(string.Join(' ', check.Obstacles.Where(o => o.WaitHelps).Select(o => o.Detail))) is var line && line != said)
+                string line = ForeignText.Printable(string.Join(' ', check.Obstacles.Where(o => o.WaitHelps).Select(o => o.Detail)));
+                if (line != said)
                 {
-                    terminal.Error.WriteLine(said = line);
+                    said = line;
+                    terminal.Error.WriteLine(line);
                 }
             }
         });

@@ -52,7 +52,8 @@ internal static class NodeOutput
             ? "The objects are in a bucket."
             : $"{Plural.Of(cluster.Objects, "object")}, {Plural.Of(cluster.CopiesWanted, "copy", "copies")} each: "
                 + $"{Plural.Of(cluster.MissingCopies, "copy", "copies")} missing, {Plural.Of(cluster.LostObjects, "object")} lost.";
-        if (cluster.Nodes.Count(n => n.State == NodeState.Member) is var members && cluster.CopiesWanted > members)
+        int members = cluster.Nodes.Count(n => n.State == NodeState.Member);
+        if (cluster.CopiesWanted > members)
         {
             yield return $"TOO FEW NODES for {cluster.CopiesWanted} copies. A write needs {(cluster.CopiesWanted / 2) + 1} live nodes, "
                 + $"and the cluster has {members}. Add nodes, or lower Objects:Copies on all.";

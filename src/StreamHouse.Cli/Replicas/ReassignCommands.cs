@@ -86,9 +86,11 @@ internal static class ReassignCommands
             {
                 return now;
             }
-            if (ReplicaOutput.ProgressOf(now) is var progress && progress != said)
+            string progress = ReplicaOutput.ProgressOf(now);
+            if (progress != said)
             {
-                terminal.Error.WriteLine(said = progress);
+                said = progress;
+                terminal.Error.WriteLine(progress);
             }
             if (terminal.Clock.GetElapsedTime(began) >= limit)
             {

@@ -32,7 +32,8 @@ internal sealed class InboxClaims(DbContext db, string group, string[] ids)
             {
                 await EndTransactionAsync(db).EndOffContext();
                 int tried = fresh.Count;
-                if ((fresh = await FindNewAsync(ct).OffContext()).Count == tried)
+                fresh = await FindNewAsync(ct).OffContext();
+                if (fresh.Count == tried)
                 {
                     throw;
                 }

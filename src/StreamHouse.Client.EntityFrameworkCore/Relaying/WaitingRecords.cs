@@ -82,7 +82,8 @@ internal sealed class WaitingRecords(DbContext db, RelayLease lease)
         await foreach (OutboxRecord row in ordered.Take(Math.Min(rowsMax, 4 * _fitting)).AsAsyncEnumerable().WithCancellation(ct).OffContext())
         {
             rows.Add(row);
-            if ((bytes += row.Bytes) >= bytesMax)
+            bytes += row.Bytes;
+            if (bytes >= bytesMax)
             {
                 break;
             }

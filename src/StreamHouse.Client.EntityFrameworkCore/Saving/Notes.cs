@@ -156,7 +156,9 @@ internal sealed class Notes(DbContext db)
     private void Keep(int count)
     {
         _rows.RemoveRange(count, Count - count);
-        (_written, _tried, _beforeTransaction) = (Math.Min(_written, count), Math.Min(_tried, count), Math.Min(_beforeTransaction, count));
+        _written = Math.Min(_written, count);
+        _tried = Math.Min(_tried, count);
+        _beforeTransaction = Math.Min(_beforeTransaction, count);
         _afterStatements = Math.Min(_afterStatements, count);
         if (count == 0)
         {

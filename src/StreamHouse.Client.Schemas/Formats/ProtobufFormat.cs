@@ -101,7 +101,8 @@ internal sealed class ProtobufFormat : PayloadFormat
             DescriptorProto? message = null;
             foreach (int index in indexes)
             {
-                if ((message = (message?.NestedType ?? file.MessageType).ElementAtOrDefault(index)) is null)
+                message = (message?.NestedType ?? file.MessageType).ElementAtOrDefault(index);
+                if (message is null)
                 {
                     return null;
                 }

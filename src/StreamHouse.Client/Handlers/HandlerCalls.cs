@@ -48,8 +48,11 @@ internal sealed class HandlerCalls
 
     public string? Trouble => Outage.Trouble ?? _routes.Select(route => route.Outage.Trouble).OfType<string>().FirstOrDefault();
 
-    public static string CauseOf(Exception error) =>
-        ForeignText.Printable($"{error.GetType().Name}: {error.Message}") is var text && text.Length > CauseCharsMax ? text[..CauseCharsMax] : text;
+    public static string CauseOf(Exception error)
+    {
+        string text = ForeignText.Printable($"{error.GetType().Name}: {error.Message}");
+        return text.Length > CauseCharsMax ? text[..CauseCharsMax] : text;
+    }
 
     /// <summary>Returns null after a success.</summary>
     /// <exception cref="UnreadableRecordException">A consumer has the wrong serializer, so no record would succeed.</exception>

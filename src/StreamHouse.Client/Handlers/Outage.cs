@@ -101,7 +101,8 @@ internal sealed class Outage(TimeProvider clock)
             _beganAt = _failuresInRow == 0 || (isFirst && clock.GetElapsedTime(_failedAt) > Quiet) ? now : _beganAt;
             _recent = (isFirst && job.Id != _newest ? ((_recent << 1) | 1) & Window : _recent) | (isCertain ? LastTwo : 0);
             _newest = isFirst ? job.Id : _newest;
-            (_failedAt, _cause, _failuresInRow) = (now, cause, Math.Min(_failuresInRow + 1, PauseAfter));
+            (_failedAt, _cause) = (now, cause);
+            _failuresInRow = Math.Min(_failuresInRow + 1, PauseAfter);
             return IsOn && clock.GetElapsedTime(_beganAt) < ageMax ? Interval(RetryMsMax) : null;
         }
     }
@@ -116,7 +117,8 @@ internal sealed class Outage(TimeProvider clock)
         lock (_gate)
         {
             ref long probedAt = ref hasFailed ? ref _oldProbedAt : ref _newProbedAt;
-            if (Interval(ProbeMsMax) is var interval && clock.GetElapsedTime(probedAt) < interval)
+            TimeSpan interval = Interval(ProbeMsMax);
+            if (clock.GetElapsedTime(probedAt) < interval)
             {
                 // The jitter gives each waiting record a chance to be the next probe.
                 return interval * (0.5 + (Random.Shared.NextDouble() / 2));

@@ -24,14 +24,22 @@ internal sealed class RecordRunner(Pipeline pipeline, RecordRunners runners)
     {
         foreach (((PartitionProgress, uint) key, Task last) in _aside)
         {
-            _ = last.IsCompleted && _aside.Remove(key);
+            if (last.IsCompleted)
+            {
+                _aside.Remove(key);
+            }
         }
         (int index, int aloneUntil, int aside) = (0, pipeline.Handlers.BatchSize > 1 ? 0 : run.Count, 0);
         try
         {
-            // A record that has stepped aside lowers the limit before its task ends, so the limit is read last.
-            while (index < run.Count && EarlierOf(progress, run, index) is var earlier && progress.TryBegin(run, run[index].Offset))
+            while (index < run.Count)
             {
+                // A record that has stepped aside lowers the limit before its task ends, so the limit is read last.
+                Task? earlier = EarlierOf(progress, run, index);
+                if (!progress.TryBegin(run, run[index].Offset))
+                {
+                    break;
+                }
                 if (index >= aloneUntil)
                 {
                     (int count, bool isDone) = await TryBatchAsync(progress, run, index).OffContext();

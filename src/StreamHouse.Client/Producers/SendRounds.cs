@@ -109,7 +109,9 @@ internal sealed class SendRounds(TimeProvider clock, CancellationToken closing)
         if (isLate)
         {
             TimeSpan longer = TimeSpan.FromTicks(Math.Clamp(2 * _rest.Ticks, RestMin.Ticks, RestMax.Ticks));
-            (_rest, _lateAt, _roundsOnTime) = (_roundsOnTime >= SteadyRounds ? RestMin : longer, now, 0);
+            _rest = _roundsOnTime >= SteadyRounds ? RestMin : longer;
+            _lateAt = now;
+            _roundsOnTime = 0;
         }
         _isOn = load >= LoadMin && !isLate && (_rest == TimeSpan.Zero || clock.GetElapsedTime(_lateAt, now) >= _rest);
         _roundsOnTime = Math.Min(SteadyRounds, _roundsOnTime + (_isOn ? 1 : 0));

@@ -131,7 +131,8 @@ internal static class Losses
         foreach ((int partition, (long start, long end)) in await ReadRangesAsync(client.Admin, topic, ct).OffContext())
         {
             (double bytes, long storedEnd) = stored.GetValueOrDefault(partition);
-            if (Math.Max(start, storedEnd) is var from && from < end)
+            long from = Math.Max(start, storedEnd);
+            if (from < end)
             {
                 ConsumedBatch sample = (await client.Partitions.ReadAsync(new(topic, partition), from, ct: ct).OffContext()).Records;
                 bytes += (double)sample.SizeBytes * (end - from) / Math.Max(1, sample.NextOffset - from);

@@ -97,8 +97,10 @@ internal static class ReceiveEndpoints
     private static TimeSpan? LockOf(string? text) => text is null ? null : WithUnit("lock", text, QueueRules.LockMax);
 
     // Other queues count seconds. As milliseconds, such a number would use up a record's deliveries at once.
-    private static TimeSpan WithUnit(string name, string text, TimeSpan max) =>
-        Arguments.Duration(name, text, max) is var time && (time == TimeSpan.Zero || text.Any(c => char.IsLetter(c) || c == ':'))
-            ? time
-            : throw Arguments.Invalid($"'{name}' needs a unit, as in 30s.");
+    private static TimeSpan WithUnit(string name, string text, TimeSpan max)
+    {
+        TimeSpan time = Arguments.Duration(name, text, max);
+        bool isClear = time == TimeSpan.Zero || text.Any(c => char.IsLetter(c) || c == ':');
+        return isClear ? time : throw Arguments.Invalid($"'{name}' needs a unit, as in 30s.");
+    }
 }

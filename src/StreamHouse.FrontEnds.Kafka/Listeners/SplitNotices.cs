@@ -23,7 +23,8 @@ internal sealed class SplitNotices(ITopicCatalog topics, TimeProvider clock)
     /// <summary>One caller calls it periodically.</summary>
     public void Sweep(ConnectionTable table, long now)
     {
-        if (topics.Version is var version && version != _version)
+        long version = topics.Version;
+        if (version != _version)
         {
             _version = version;
             _split = topics.List().Where(t => t.Splits is not null).ToDictionary(

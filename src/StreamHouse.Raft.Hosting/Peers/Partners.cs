@@ -58,7 +58,12 @@ internal sealed class Partners(NodeId self, Action<NodeId, EndPoint?> link)
         {
             foreach ((NodeId node, Partner partner) in _partners)
             {
-                if (partner.Groups == 0 && (partner.Unused += elapsed) > Linger)
+                if (partner.Groups != 0)
+                {
+                    continue;
+                }
+                partner.Unused += elapsed;
+                if (partner.Unused > Linger)
                 {
                     _partners.Remove(node);
                     link(node, null);

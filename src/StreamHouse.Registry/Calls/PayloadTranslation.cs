@@ -91,7 +91,8 @@ internal sealed class PayloadTranslation(
         foreach (T payload in payloads)
         {
             yield return payload;
-            if ((bytes += payload.CalculateSize()) > ResponseBytesMax || clock.GetElapsedTime(began) > TimeMax)
+            bytes += payload.CalculateSize();
+            if (bytes > ResponseBytesMax || clock.GetElapsedTime(began) > TimeMax)
             {
                 break;
             }

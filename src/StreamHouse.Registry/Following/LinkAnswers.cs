@@ -66,7 +66,8 @@ internal sealed class LinkAnswers(CatalogKeeper keeper) : ISchemaAnswers
         foreach (SubjectVersion use in catalog.UsesFrom(first).Where(use => !page.ContainsKey(use.Id) && caller.May(Right.ReadSubject, use.Subject)))
         {
             StoredSchema schema = catalog.SchemaOf(use);
-            if ((bytes += schema.Bytes) > PageBytes && page.Count > 0)
+            bytes += schema.Bytes;
+            if (bytes > PageBytes && page.Count > 0)
             {
                 break;
             }

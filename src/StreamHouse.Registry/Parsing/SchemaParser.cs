@@ -158,7 +158,8 @@ internal sealed class SchemaParser : IDisposable
             {
                 throw TooLarge("The schemas that it refers to are too complex together.");
             }
-            if ((found = cache.Find(schema)) is null)
+            found = cache.Find(schema);
+            if (found is null)
             {
                 long before = GC.GetAllocatedBytesForCurrentThread();
                 ParsedSchema parsed = Parse(schema.ReadText(), schema.References);

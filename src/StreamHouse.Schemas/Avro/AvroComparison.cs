@@ -171,7 +171,12 @@ internal sealed class AvroComparison
 
     private bool Spend(int steps)
     {
-        if (_refusal is null && ((_steps += steps) > StepsMax || _depth > DepthMax))
+        if (_refusal is not null)
+        {
+            return false;
+        }
+        _steps += steps;
+        if (_steps > StepsMax || _depth > DepthMax)
         {
             _refusal = new Fault("SCHEMA_TOO_COMPLEX", new Place(null), $"The schemas are too deep or too complex to be compared.");
         }

@@ -39,10 +39,10 @@ internal readonly record struct JsonNumber(int Sign, UInt128 Digits, int DigitCo
         int point = mantissa.Contains((byte)'.') ? mantissa.IndexOf((byte)'.') : mantissa.Length;
         long exponent = (end <= point ? point - end : point - end + 1) + (e < 0 ? 0 : ExponentOf(text[(e + 1)..]));
 
+        JsonNumber exact = new(text[0] == '-' ? -1 : 1, digits, count, exponent);
+
         // A last 1 stands for the dropped digits, so that the number still lies between its neighbours.
-        return new JsonNumber(text[0] == '-' ? -1 : 1, digits, count, exponent) is var exact && end > last
-            ? exact
-            : exact with { Digits = (digits * 10) + 1, DigitCount = count + 1, Exponent = exponent - 1 };
+        return end > last ? exact : exact with { Digits = (digits * 10) + 1, DigitCount = count + 1, Exponent = exponent - 1 };
     }
 
     public int CompareTo(JsonNumber other)

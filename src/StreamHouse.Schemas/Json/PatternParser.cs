@@ -27,7 +27,11 @@ internal sealed class PatternParser(string text)
     private bool _ignoresCase;
 
     /// <exception cref="FormatException">The pattern is invalid.</exception>
-    public PatternTerm Parse() => ReadChoice(0) is var term && _at == text.Length ? term : throw new FormatException("a ) has no (");
+    public PatternTerm Parse()
+    {
+        PatternTerm.Choice term = ReadChoice(0);
+        return _at == text.Length ? term : throw new FormatException("a ) has no (");
+    }
 
     private PatternTerm.Choice ReadChoice(int depth)
     {
@@ -87,11 +91,26 @@ internal sealed class PatternParser(string text)
         return number;
     }
 
-    private PatternTerm ReadAtom(int depth) =>
-        Take("^") || Take("$") || Take(@"\b") || Take(@"\B") ? new PatternTerm.Anchor(text[_at - 1])
-        : Take(@"\A") || Take(@"\z") ? new PatternTerm.Anchor(text[_at - 1] == 'A' ? '^' : '$')
-        : Take("(") ? ReadGroup(depth)
-        : new PatternTerm.Characters(Take(".") ? CharacterSet.Dot : Take("[") ? ReadClass() : ReadNamedSet() ?? ReadLiteral());
+    private PatternTerm ReadAtom(int depth)
+    {
+        if (Take("^") || Take("$") || Take(@"\b") || Take(@"\B"))
+        {
+            return new PatternTerm.Anchor(text[_at - 1]);
+        }
+        if (Take(@"\A") || Take(@"\z"))
+        {
+            return new PatternTerm.Anchor(text[_at - 1] == 'A' ? '^' : '$');
+        }
+        if (Take("("))
+        {
+            return ReadGroup(depth);
+        }
+        if (Take("."))
+        {
+            return new PatternTerm.Characters(CharacterSet.Dot);
+        }
+        return new PatternTerm.Characters(Take("[") ? ReadClass() : ReadNamedSet() ?? ReadLiteral());
+    }
 
     private CharacterSet ReadLiteral() => ReadCharacter() is var c && _ignoresCase ? new(Fold([(c, c)])) : CharacterSet.Of(c);
 

@@ -24,8 +24,11 @@ internal readonly record struct NumberBound(JsonNumber Value, bool IsExclusive)
     /// <summary>
     /// Whether this bound admits all that <paramref name="other"/> admits. The direction is 1 for lower bounds, and -1 for upper ones.
     /// </summary>
-    public bool Admits(NumberBound other, int direction) =>
-        other.Value.CompareTo(Value) * direction is var order && (order > 0 || (order == 0 && (other.IsExclusive || !IsExclusive)));
+    public bool Admits(NumberBound other, int direction)
+    {
+        int order = other.Value.CompareTo(Value) * direction;
+        return order > 0 || (order == 0 && (other.IsExclusive || !IsExclusive));
+    }
 }
 
 /// <summary>The least and the most characters, items or properties.</summary>

@@ -11,7 +11,8 @@ internal sealed class WorkBudget(long steps)
     /// <exception cref="BudgetSpentException">No steps are left.</exception>
     public void Spend(long count)
     {
-        if ((_steps -= count) < 0)
+        _steps -= count;
+        if (_steps < 0)
         {
             throw new BudgetSpentException();
         }

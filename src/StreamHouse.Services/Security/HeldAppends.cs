@@ -49,6 +49,9 @@ internal sealed class HeldAppends(CheckedProduce produce, Acks acks, TimeProvide
         }
     }
 
-    private async Task<Task<AppendResult>> FollowAsync(Task<Task<AppendResult>> before, int partition, ReadOnlyMemory<byte> batch) =>
-        await before is var earlier && IsClosed(earlier) ? earlier : produce.AppendCopy(partition, batch.Span, acks);
+    private async Task<Task<AppendResult>> FollowAsync(Task<Task<AppendResult>> before, int partition, ReadOnlyMemory<byte> batch)
+    {
+        Task<AppendResult> earlier = await before;
+        return IsClosed(earlier) ? earlier : produce.AppendCopy(partition, batch.Span, acks);
+    }
 }

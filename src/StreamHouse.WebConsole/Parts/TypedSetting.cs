@@ -8,11 +8,19 @@ internal static class TypedSetting
 {
     /// <summary>Beside "7 d", a person who types 3 does not mean milliseconds. So a small number needs its unit.</summary>
     /// <exception cref="FormatException">The unit is missing or wrong.</exception>
-    public static string ToStored(string name, string typed) =>
-        int.TryParse(typed, CultureInfo.InvariantCulture, out int number) && number is > 0 and < 1000 && UnitsOf(name) is var (large, small)
-            ? throw new FormatException($"'{number}' is ambiguous without a unit. Write it as {number} {large} or {number} {small}, for example.")
-            : SettingUnits.ToStored(name, typed) is var stored && UnitsOf(name) is var (unit, _) && !stored.Any(char.IsAsciiDigit)
-                ? throw new FormatException($"Write a number and its unit, such as 3 {unit}.") : stored;
+    public static string ToStored(string name, string typed)
+    {
+        if (int.TryParse(typed, CultureInfo.InvariantCulture, out int number) && number is > 0 and < 1000 && UnitsOf(name) is var (large, small))
+        {
+            throw new FormatException($"'{number}' is ambiguous without a unit. Write it as {number} {large} or {number} {small}, for example.");
+        }
+        string stored = SettingUnits.ToStored(name, typed);
+        if (UnitsOf(name) is var (unit, _) && !stored.Any(char.IsAsciiDigit))
+        {
+            throw new FormatException($"Write a number and its unit, such as 3 {unit}.");
+        }
+        return stored;
+    }
 
     private static (string, string)? UnitsOf(string name) =>
         SettingUnits.IsDuration(name) ? ("d", "ms") : SettingUnits.IsSize(name) || SettingUnits.IsRate(name) ? ("MB", "B") : null;

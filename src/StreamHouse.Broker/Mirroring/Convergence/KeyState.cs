@@ -38,7 +38,8 @@ internal sealed class KeyState(VectorEntry[] vector, SetMember[] members)
             Dot last = default;
             foreach (VectorEntry entry in vector)
             {
-                last = new Dot(entry.Clock, entry.Replica) is var dot && dot.IsAfter(last) ? dot : last;
+                Dot dot = new(entry.Clock, entry.Replica);
+                last = dot.IsAfter(last) ? dot : last;
             }
             return last;
         }

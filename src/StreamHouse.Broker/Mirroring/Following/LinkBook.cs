@@ -56,8 +56,13 @@ internal sealed class LinkBook
     public async Task ChangeMirrorAsync(
         TopicId topic, Func<StoredMirror, StoredMirror> change, CancellationToken ct, IReadOnlyList<CopiedOffset>? offsets = null)
     {
-        while (FindMirror(topic) is { } present && change(present) is var changed && changed != present)
+        while (FindMirror(topic) is { } present)
         {
+            StoredMirror changed = change(present);
+            if (changed == present)
+            {
+                return;
+            }
             Invariant.Check(
                 changed.Topic == topic && changed.Version == present.Version, "A change of a mirror names the row that it has read.", _latch);
             Invariant.Check(present.Phase != MirrorPhase.Promoted || changed.Phase == MirrorPhase.Promoted, "A promotion is never undone.", _latch);
@@ -91,7 +96,8 @@ internal sealed class LinkBook
         {
             StoredRegion present =
                 FindRegion(topic) ?? (isFirst ? StoredRegion.First(topic, default) : throw new IOException("The topic is deleted."));
-            if (change(present) is var changed && changed == present)
+            StoredRegion changed = change(present);
+            if (changed == present)
             {
                 return present;
             }

@@ -41,16 +41,27 @@ internal sealed class SourceFetcher<T>(LinkReader<T> reader, IRemoteLog remote, 
         try
         {
             using IRemoteBroker broker = await remote.ConnectAsync(brokerId, ct);
-            while (reader.TakeInbox(brokerId, isEnding: _members.Count == 0) is var newcomers && _members.Count + newcomers.Count > 0)
+            while (true)
             {
+                List<T> newcomers = reader.TakeInbox(brokerId, isEnding: _members.Count == 0);
+                if (_members.Count + newcomers.Count == 0)
+                {
+                    break;
+                }
                 _members.InsertRange(0, newcomers);
-                await (newcomers.Count == 0 ? Task.CompletedTask : AdmitAsync(broker, newcomers, ct));
+                if (newcomers.Count > 0)
+                {
+                    await AdmitAsync(broker, newcomers, ct);
+                }
                 foreach (T leaving in _members.FindAll(static f => !f.IsChecked || !f.IsWanted))
                 {
                     _members.Remove(leaving);
                     reader.Add(leaving, hasFailed: leaving.IsWanted);
                 }
-                await (_members.Count == 0 ? Task.CompletedTask : FetchAsync(broker, ct));
+                if (_members.Count > 0)
+                {
+                    await FetchAsync(broker, ct);
+                }
             }
         }
         catch (Exception e)

@@ -213,10 +213,10 @@ internal sealed class Copier(
 
     private async ValueTask<bool> AppendAsync(BufferSlice batch, long receivedAt, CancellationToken ct)
     {
-        AdmissionOutcome outcome;
-        while ((outcome = Writer.Gate.AppendCopied(batch)) == AdmissionOutcome.Wait && await AwaitSpaceAsync(receivedAt, ct))
+        AdmissionOutcome outcome = Writer.Gate.AppendCopied(batch);
+        while (outcome == AdmissionOutcome.Wait && await AwaitSpaceAsync(receivedAt, ct))
         {
-            // Try again.
+            outcome = Writer.Gate.AppendCopied(batch);
         }
         return outcome == AdmissionOutcome.Admitted;
     }

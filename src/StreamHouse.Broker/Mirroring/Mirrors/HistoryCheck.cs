@@ -118,7 +118,8 @@ internal static class HistoryCheck
     // Returns null if there is nothing to compare, or not yet. A copier that has no record counts as checked so far.
     private static async Task<Fingerprint?> FindLastAsync(Copier copier, CancellationToken ct)
     {
-        if (copier.Writer.Describe() is var log && log.HighWatermark < log.LogEndOffset)
+        var log = copier.Writer.Describe();
+        if (log.HighWatermark < log.LogEndOffset)
         {
             if (copier.Failures >= QuietRetries)
             {

@@ -35,7 +35,10 @@ public static class NamePattern
     }
 
     /// <summary>Returns the names in a pattern such as <c>billing|audit</c>. Null if it is more than a list.</summary>
-    public static string[]? ListNames(string pattern) =>
-        pattern.Split('|') is var names && names.All(n => n.Length > 0 && n.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.')) ? names
-            : null;
+    public static string[]? ListNames(string pattern)
+    {
+        string[] names = pattern.Split('|');
+        bool isList = names.All(n => n.Length > 0 && n.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'));
+        return isList ? names : null;
+    }
 }

@@ -115,7 +115,10 @@ internal sealed class SourceSync(
             }
             catch (LinkException e) when (Follower.Shorten(e.Message) is var problem)
             {
-                _ = problem == pattern.Problem || await services.Metadata.TryChangePatternAsync(pattern with { Problem = problem }, ct);
+                if (problem != pattern.Problem)
+                {
+                    await services.Metadata.TryChangePatternAsync(pattern with { Problem = problem }, ct);
+                }
             }
         }
     }

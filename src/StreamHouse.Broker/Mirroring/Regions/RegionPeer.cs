@@ -165,7 +165,8 @@ internal sealed class RegionPeer(TopicId topic, string name, string own, Replica
         List<(RegionFollower Follower, RegionPosition Position, string Note)> due = [];
         foreach (RegionFollower follower in _followers)
         {
-            if (follower.Reached is var reached && reached.Owner == owner && (isAllDue || reached != follower.Committed) && !follower.IsEnded)
+            RegionPosition reached = follower.Reached;
+            if (reached.Owner == owner && (isAllDue || reached != follower.Committed) && !follower.IsEnded)
             {
                 due.Add((follower, reached, new PositionNote(reached.Last, follower.OwnPrint).Write(owner)));
             }

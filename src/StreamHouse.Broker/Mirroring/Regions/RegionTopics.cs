@@ -32,7 +32,10 @@ internal sealed class RegionTopics(LinkServices services, RegionRules rules, Sta
         foreach ((Guid id, RegionTopic topic) in _topics.ToList())
         {
             topic.Follow([.. led[id]], ct);
-            _ = topic.IsEmpty && !led.Contains(id) && _topics.Remove(id);
+            if (topic.IsEmpty && !led.Contains(id))
+            {
+                _topics.Remove(id);
+            }
         }
         _all = [.. _topics.Values.SelectMany(topic => topic.Followers)];
         Readers.Wake();

@@ -42,7 +42,11 @@ internal sealed class TombstoneRounds(TopicId topic, LinkServices services)
         }
     }
 
-    private bool IsDue(PartitionWriter writer) => _fences[writer] is var fence && (fence.Candidate <= fence.Offset || HasWaited(writer, fence));
+    private bool IsDue(PartitionWriter writer)
+    {
+        TombstoneFence fence = _fences[writer];
+        return fence.Candidate <= fence.Offset || HasWaited(writer, fence);
+    }
 
     private static bool HasTombstones(PartitionWriter writer) => KeyMerger.Of(writer)!.State.HasTombstones;
 

@@ -93,9 +93,11 @@ internal sealed class DecodedBatches(int decompressedBytesMax)
         lock (_lock)
         {
             _kept.Add((batch.First, batch.End, queue, batch));
-            for (_bytes += batch.Bytes; _kept.Count > BatchesMax || (_bytes > BytesMax && _kept.Count > 1); _kept.RemoveAt(0))
+            _bytes += batch.Bytes;
+            while (_kept.Count > BatchesMax || (_bytes > BytesMax && _kept.Count > 1))
             {
                 _bytes -= _kept[0].Batch.Bytes;
+                _kept.RemoveAt(0);
             }
         }
     }

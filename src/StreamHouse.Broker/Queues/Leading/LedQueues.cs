@@ -92,7 +92,10 @@ internal sealed class LedQueues(QueueServices services, LedPartitions led, Epoch
         {
             foreach ((Key key, Task<OpenedQueue> known) in _queues)
             {
-                _ = TryRetire(known) && _queues.Remove(key);
+                if (TryRetire(known))
+                {
+                    _queues.Remove(key);
+                }
             }
             return [.. _queues.Values.Select(LoadedOf).OfType<QueuePartition>()];
         }

@@ -181,7 +181,11 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
 
             if (room.HasRecords && _state.Now.Monotonic - began > GatherMaxMs)
             {
-                (room.IsComplete, _sweepEnd) = (true, _sweepEnd > 0 ? _sweepEnd : _state.Cursor);
+                room.IsComplete = true;
+                if (_sweepEnd <= 0)
+                {
+                    _sweepEnd = _state.Cursor;
+                }
             }
 
             return room.IsComplete ? null : queue.FindWanted(_at);
@@ -326,7 +330,8 @@ internal sealed class PartitionTake(QueuePartition queue, QueueReader reader, Ta
             }
             range = range.Within(range.First, range.First + (allowed - taken));
             _held.Add(_state.Hold(range, room.Terms.Holder, (int)LockTime.TotalMilliseconds, room.EndsWithLeader, FetchesAhead));
-            (taken, _sweptTo) = (taken + range.Count, range.End);
+            taken += range.Count;
+            _sweptTo = range.End;
             room.HasRecords = true;
         }
         room.Records -= taken;

@@ -50,8 +50,11 @@ internal sealed class QueueExpiry(LedQueues queues, QueueReader reader)
         return await commit is null ? needed : 0;
     }
 
-    private static List<QueueRange> ListUnlettered(QueuePartition queue, long end) =>
-        queue.Writer.Describe().LogStartOffset is var start && start < end ? queue.State.ListUnlettered(start, end) : [];
+    private static List<QueueRange> ListUnlettered(QueuePartition queue, long end)
+    {
+        long start = queue.Writer.Describe().LogStartOffset;
+        return start < end ? queue.State.ListUnlettered(start, end) : [];
+    }
 
     // A redriven record does not expire, because its letter stands in for it.
     private static long FirstNeeded(QueueState state, long end)

@@ -106,7 +106,8 @@ internal sealed partial class QueuePartition
             while (_receivers.Count > 0 && !WakeFirst())
             {
             }
-            (_wokenAt, sleep) = (now.Monotonic, Math.Min(sleep, TakeExpectedMs));
+            _wokenAt = now.Monotonic;
+            sleep = Math.Min(sleep, TakeExpectedMs);
         }
         else if (next is (long.MaxValue, long.MaxValue))
         {

@@ -235,7 +235,9 @@ internal sealed partial class QueuePartition
             {
                 return null;
             }
-            (_commitInFlight, _nextCommit, _isEnlisted, _mustWrite) = (_nextCommit, null, false, false);
+            (_commitInFlight, _nextCommit) = (_nextCommit, null);
+            _isEnlisted = false;
+            _mustWrite = false;
             StoredPage[] pages = State.TakeChanges(_services.StoreTime, _services.DeadBytesMax);
             CountBytes();
             _stored = new(_stored.Group, _stored.Partition, _stored.Version, Writer.Epoch, State.Cursor, State.StartOffset, State.Counts, IsFull)

@@ -84,7 +84,10 @@ internal sealed class DeadLetters(
             }
             lock (_lock)
             {
-                _ = letters.Count > 0 || _writing.Remove(queue);
+                if (letters.Count == 0)
+                {
+                    _writing.Remove(queue);
+                }
             }
         }
         return letters;

@@ -158,7 +158,10 @@ internal sealed class LongPoll(QueueServices services, QueueRoutes routes, TakeR
         }
 
         await CurrentWork.MayBeLongAsync();
-        await (_hasPaused ? Task.CompletedTask : AwaitReadyAsync(ct));
+        if (!_hasPaused)
+        {
+            await AwaitReadyAsync(ct);
+        }
         AddNewPartitions();
         return !ct.IsCancellationRequested;
     }

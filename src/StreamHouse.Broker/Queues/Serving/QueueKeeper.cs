@@ -102,7 +102,9 @@ internal sealed class QueueKeeper(QueueServices services, LedQueues queues, Deco
         {
             if (queues.FindWriter(row.Partition)?.Describe() is PartitionStatus log)
             {
-                (counts, led, full) = (counts.Plus(StoredQueue.CountsOf(row, log)), led + 1, full + (row.IsFull ? 1 : 0));
+                counts = counts.Plus(StoredQueue.CountsOf(row, log));
+                led++;
+                full += row.IsFull ? 1 : 0;
                 if (row.Counts.Lag() > 0 || row.Cursor < log.LogStartOffset || row.Cursor > log.HighWatermark)
                 {
                     _ = queues.OpenAsync(queue.Group, row.Partition);

@@ -206,7 +206,9 @@ internal sealed class QueuePages(FailureLatch latch)
             }
             else if (range.State != RangeState.Finished)
             {
-                (kinds, due, expiry) = (kinds | range.Kinds, Math.Min(due, DueOf(range)), Math.Min(expiry, ExpiryOf(range)));
+                kinds |= range.Kinds;
+                due = Math.Min(due, DueOf(range));
+                expiry = Math.Min(expiry, ExpiryOf(range));
                 ranges[kept++] = range;
             }
         }

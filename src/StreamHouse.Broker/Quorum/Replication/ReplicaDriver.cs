@@ -119,7 +119,8 @@ internal sealed class ReplicaDriver(LocalReplica replica, ReplicaKey me, QuorumS
         Invariant.Check(_tenure is null, "A replica closes its writer before it opens the next.", services.Loops.Latch);
         await SalvageAsync(lease, term);
         await ProposeOpenAsync(lease, term);
-        if (replica.Marks is var marks && marks.Epoch == lease.Epoch && marks.Start > lease.EndOffset)
+        var marks = replica.Marks;
+        if (marks.Epoch == lease.Epoch && marks.Start > lease.EndOffset)
         {
             string topic = services.Cluster.View.Topics.GetValueOrDefault(lease.Partition.Topic)?.Name ?? "";
             Log.OldMetadata(services.Logger, topic, lease.Partition.Partition, lease.EndOffset, marks.Start);

@@ -43,7 +43,12 @@ internal sealed class IncomingCalls(CallHandler answer)
     /// <summary>Takes the memory for a request. If that succeeds, call <see cref="Release"/>.</summary>
     public bool TryReserve(int bytes)
     {
-        if (bytes <= SmallRequestBytes || (Interlocked.Add(ref _largeBytes, bytes) is var total && (total <= LargeBytesMax || total == bytes)))
+        if (bytes <= SmallRequestBytes)
+        {
+            return true;
+        }
+        long total = Interlocked.Add(ref _largeBytes, bytes);
+        if (total <= LargeBytesMax || total == bytes)
         {
             return true;
         }
