@@ -3,6 +3,7 @@ using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Queues.State;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Queues;
@@ -35,6 +36,7 @@ internal sealed partial class QueuePartition
     private long _countedBytes;
     private long _countedDeadBytes;
     private long _visibleEnd;
+    private long _cursorMin;
     private volatile bool _isClosed;
 
     public QueuePartition(
@@ -42,6 +44,9 @@ internal sealed partial class QueuePartition
     {
         (Group, Writer, _stored, State, _resets, _services, _committer) = (group, writer, row, state, resets, services, committer);
         _isCopied = row.IsCopied;
+
+        // The load may have cut the state below the row's cursor.
+        _cursorMin = state.Cursor;
         _timer = services.Clock.CreateTimer(static q => ((QueuePartition)q!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
@@ -90,6 +95,8 @@ internal sealed partial class QueuePartition
     /// <summary>Whether the cursor must stop. Read it only within <see cref="Enter"/>.</summary>
     public bool IsFull => _services.IsFull(State, _countedBytes);
 
+    private FailureLatch Latch => _services.Loops.Latch;
+
     /// <summary>The failure of changes that were certainly not stored.</summary>
     public static BrokerException Superseded() => new(BrokerErrorCode.NotLeader, "The queue has moved, or is being loaded again. Retry.");
 
@@ -99,6 +106,7 @@ internal sealed partial class QueuePartition
     /// <summary>Brings the state up to the clock, the settings and the log. Call it within <see cref="Enter"/>.</summary>
     public void Refresh()
     {
+        Invariant.Check(_lock.IsHeldByCurrentThread, "A queue's state is refreshed only under its lock.", Latch);
         PartitionStatus log = Writer.Describe();
         State.Rules = _services.RulesOf(Group, State.Rules);
         if (_hadSchedules && State.Rules.DelayMaxMs == 0)
@@ -134,6 +142,7 @@ internal sealed partial class QueuePartition
     /// <summary>Returns the commit of the present state, which <see cref="Flush"/> starts. Call it within <see cref="Enter"/>.</summary>
     public Task<BrokerException?> Commit()
     {
+        Invariant.Check(_lock.IsHeldByCurrentThread, "A change joins a commit only under its queue's lock.", Latch);
         if (_isClosed)
         {
             return Task.FromResult<BrokerException?>(Superseded());
@@ -235,6 +244,10 @@ internal sealed partial class QueuePartition
             {
                 return null;
             }
+            Invariant.Check(_isEnlisted && _nextCommit is not null, "Only a partition with a waiting commit is written.", Latch);
+            Invariant.Check(_commitInFlight is null, "A partition of a queue has one write in flight.", Latch);
+            Invariant.Check(State.Cursor >= _cursorMin, "The cursor of a loaded queue never goes back.", Latch);
+            _cursorMin = State.Cursor;
             (_commitInFlight, _nextCommit) = (_nextCommit, null);
             _isEnlisted = false;
             _mustWrite = false;
@@ -244,6 +257,7 @@ internal sealed partial class QueuePartition
             {
                 IsCopied = !State.HasDelivered,
             };
+            Invariant.Check(_stored.StartOffset <= _stored.Cursor, "A queue's start is not beyond its cursor.", Latch);
             _isCopied &= !State.HasDelivered;
             State.HasDelivered = false;
             if (_stored.IsFull && !_wasFull)
@@ -260,12 +274,13 @@ internal sealed partial class QueuePartition
         bool hasRejected;
         lock (_lock)
         {
+            Invariant.Check(_commitInFlight is not null, "Each write of a queue ends once, after it has begun.", Latch);
             if (failure is not null)
             {
                 Close();
             }
             _stored = _stored with { Version = _stored.Version + 1 };
-            _commitInFlight!.SetResult(failure);
+            _commitInFlight.SetResult(failure);
             _commitInFlight = null;
             hasRejected = !_isClosed && _stored.Counts.Rejected > 0;
         }

@@ -72,7 +72,11 @@ internal sealed class QueueServices(BrokerPorts ports, QueueOptions options, str
     /// <summary>A version for a new row. It is random, so that no late write of a deleted queue fits.</summary>
     public long NewVersion() => (long)(ports.Random.NextDouble() * (1L << 52));
 
-    public void CountBytes(long more) => Interlocked.Add(ref _stateBytes, more);
+    public void CountBytes(long more)
+    {
+        long total = Interlocked.Add(ref _stateBytes, more);
+        Invariant.Check(total >= 0, "A queue gives back only memory that it has counted.", Loops.Latch);
+    }
 
     public void CountDeadBytes(long before, long after)
     {

@@ -69,10 +69,12 @@ internal sealed class QueuePages(FailureLatch latch)
     public void Add(in QueueRange range, bool isChange = true)
     {
         long number = range.First / QueuePage.Offsets;
+        Invariant.Check(range.Count > 0 && (range.End - 1) / QueuePage.Offsets == number, "A range has offsets, all in one page.", latch);
         if (!_pages.TryGetValue(number, out QueuePage? page))
         {
             _pages[number] = page = new QueuePage(number);
         }
+        Invariant.Check(page.Ranges.Count == 0 || page.Span[^1].End <= range.First, "The ranges of a page are in order, and do not overlap.", latch);
         if (page.Span is [.., var last] && last.IsContinuedBy(range))
         {
             Count(last, -1);
@@ -250,6 +252,7 @@ internal sealed class QueuePages(FailureLatch latch)
             int kind = BitOperations.TrailingZeroCount(kinds);
             _records[kind] += sign * range.Count;
             _ranges[kind] += sign;
+            Invariant.Check(_records[kind] >= 0 && _ranges[kind] >= 0, "No count of a queue is negative.", latch);
         }
     }
 

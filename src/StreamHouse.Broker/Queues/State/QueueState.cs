@@ -187,6 +187,8 @@ internal sealed class QueueState
     /// <summary>Gives a takeable range to a worker, and counts the delivery.</summary>
     public TakenRange Hold(in QueueRange range, long holder, int lockMs, bool endsWithLeader = false, bool fetchesAhead = false)
     {
+        Invariant.Check(range is { State: RangeState.Ready, Time: 0, IsBlocked: false }, "A worker gets only records that are due and free.", _latch);
+        Invariant.Check(range.End <= Cursor, "A worker gets only records that the cursor has passed.", _latch);
         Invariant.Check(range.Deliveries < Rules.DeliveryLimit, "No count passes the limit.", _latch);
         QueueRange held = range.As(RangeState.Held) with { Deliveries = (byte)(range.Deliveries + 1), Holder = holder, LockMs = lockMs };
         Change(range, held with { Time = Now.Monotonic + lockMs, EndsWithLeader = endsWithLeader, IsFetchedAhead = fetchesAhead });
@@ -195,13 +197,18 @@ internal sealed class QueueState
         return new TakenRange(held.First, held.End - 1, held.Deliveries);
     }
 
-    public void Renew(in QueueRange range, int lockMs) => Pages.Put(range with { LockMs = lockMs, Time = Now.Monotonic + lockMs });
+    public void Renew(in QueueRange range, int lockMs)
+    {
+        CheckHeld(range);
+        Pages.Put(range with { LockMs = lockMs, Time = Now.Monotonic + lockMs });
+    }
 
     public void Finish(in QueueRange range) => Change(range, range.As(RangeState.Finished));
 
     /// <summary>Makes a held range ready after a wait, or rejects it at the delivery limit.</summary>
     public void Release(in QueueRange range, long waitMs)
     {
+        CheckHeld(range);
         if (range.Deliveries >= Rules.DeliveryLimit)
         {
             Reject(range, RejectCause.DeliveryLimit);
@@ -229,14 +236,22 @@ internal sealed class QueueState
     }
 
     /// <summary>Makes a held range ready at once, with this count of deliveries.</summary>
-    public void Return(in QueueRange range, int deliveries) => Change(range, range.As(RangeState.Ready) with { Deliveries = (byte)deliveries });
+    public void Return(in QueueRange range, int deliveries)
+    {
+        CheckHeld(range);
+        Change(range, range.As(RangeState.Ready) with { Deliveries = (byte)deliveries });
+    }
 
     /// <summary>Makes a held range ready after a wait, and gives back its delivery. The first one stays, or the wait would pass for a schedule.</summary>
-    public void Defer(in QueueRange range, long waitMs) =>
+    public void Defer(in QueueRange range, long waitMs)
+    {
+        CheckHeld(range);
         Change(range, range.As(RangeState.Ready) with { Deliveries = (byte)Math.Max(1, range.Deliveries - 1), Time = Now.Wall + waitMs });
+    }
 
     public void Reject(in QueueRange range, RejectCause cause)
     {
+        Invariant.Check(range.State is RangeState.Ready or RangeState.Held, "Only a ready or a held record is rejected.", _latch);
         Tally.Add(cause == RejectCause.Expired ? QueueEvent.Expired : QueueEvent.Rejected, range.Count);
 
         // A scheduled record is in no line, and must not enter one at the next load.
@@ -350,6 +365,9 @@ internal sealed class QueueState
         Dead.Limit(deadBytesMax);
         return Pages.TakeChanges(now);
     }
+
+    private void CheckHeld(in QueueRange range) =>
+        Invariant.Check(range.State == RangeState.Held, "Only a held record has a lock that can be renewed or ended.", _latch);
 
     private void CountExpired(long records)
     {
