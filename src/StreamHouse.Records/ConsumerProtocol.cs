@@ -138,8 +138,10 @@ internal static class ConsumerProtocol
 
     private static void WriteText(ArrayBufferWriter<byte> output, string text)
     {
-        WriteInt16(output, checked((short)Encoding.UTF8.GetByteCount(text)));
-        Encoding.UTF8.GetBytes(text, output);
+        // A member can name anything, but no topic has a name that the length's two bytes cannot hold.
+        ReadOnlySpan<char> kept = text.AsSpan(0, Math.Min(text.Length, short.MaxValue / 3));
+        WriteInt16(output, (short)Encoding.UTF8.GetByteCount(kept));
+        Encoding.UTF8.GetBytes(kept, output);
     }
 }
 

@@ -70,7 +70,7 @@ internal sealed class SchemaRegistry : IAsyncDisposable
     {
         if (_isShared)
         {
-            _following = loops.PollAsync(BackgroundLoop.Schemas, PollInterval, _ => Keeper.ReadAsync(), _stop.Token);
+            _following = loops.PollAsync(BackgroundLoop.Schemas, PollInterval, _ => Keeper.ReadAsync(), () => Keeper.IsAway, _stop.Token);
         }
 
         // A large registry must not hold up the other topics. Its own requests wait until it is loaded.

@@ -83,10 +83,11 @@ public sealed class BackgroundLoops(Action<BackgroundLoop> count, TimeProvider c
     }
 
     /// <summary>Repeats a read of the rules or the schemas behind a <see cref="PollGate"/>. The health checks report failures of the metadata.</summary>
+    /// <remarks>While <paramref name="mustRead"/> says so, no read is left out.</remarks>
     /// <returns>A task that never fails.</returns>
-    public Task PollAsync(BackgroundLoop loop, TimeSpan interval, Func<CancellationToken, Task> read, CancellationToken ct)
+    public Task PollAsync(BackgroundLoop loop, TimeSpan interval, Func<CancellationToken, Task> read, Func<bool> mustRead, CancellationToken ct)
     {
-        PollGate gate = new(ReadChangeMark);
+        PollGate gate = new(() => mustRead() ? null : ReadChangeMark?.Invoke());
         return RepeatAsync(loop, () => interval, TryPollAsync, ct);
 
         async Task TryPollAsync(CancellationToken stop)

@@ -35,7 +35,7 @@ internal static partial class JsonBody
         {
             throw new BrokerException(BrokerErrorCode.InvalidRequest, "The body is empty. It must be a JSON object.");
         }
-        var type = (JsonTypeInfo<T>)ApiJson.Options.GetTypeInfo(typeof(T));
+        JsonTypeInfo<T> type = ApiJson.Options.GetTypeInfo<T>();
         try
         {
             return JsonSerializer.Deserialize(json.Span, type)

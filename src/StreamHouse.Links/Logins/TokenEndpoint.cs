@@ -1,5 +1,7 @@
+using System.Globalization;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
 using Duende.IdentityModel.Client;
 using StreamHouse.Broker.Mirroring.Links;
 using StreamHouse.Links.Connections;
@@ -26,22 +28,25 @@ internal static class TokenEndpoint
         };
         request.Parameters.AddOptional("audience", link.TokenAudience);
         TokenResponse response = await http.RequestClientCredentialsTokenAsync(request);
-        if (response is { IsError: false, AccessToken: { Length: > 0 } token })
+        if (IsObject(response) && response is { IsError: false, AccessToken: { Length: > 0 } token }
+            && response.Json!.Value.GetProperty("access_token").ValueKind == JsonValueKind.String)
         {
-            int seconds = response.TryGet("expires_in") is null ? UnstatedLifeSeconds : response.ExpiresIn;
+            long seconds = long.TryParse(response.TryGet("expires_in"), CultureInfo.InvariantCulture, out long life) ? life : UnstatedLifeSeconds;
             return new BearerToken(token, TimeSpan.FromSeconds(Math.Clamp(seconds, 0, TimeSpan.SecondsPerDay)));
         }
         throw new LinkException($"The token endpoint at {url.Authority} {Explain(response, link)}");
     }
+
+    private static bool IsObject(TokenResponse response) => response.Json is { ValueKind: JsonValueKind.Object };
 
     private static string Explain(TokenResponse response, SourceOptions link)
     {
         if (response.HttpResponse is { } answer)
         {
             // Only the standard's codes are shown, because any other text may repeat the secret.
-            string code = response.TryGet("error") is ("invalid_request" or "invalid_client" or "invalid_scope" or "unauthorized_client"
-                or "access_denied") and var error ? $", {error}"
-                : response.Json is null ? ", not the JSON of OAuth" : "";
+            string? error = IsObject(response) ? response.TryGet("error") : null;
+            bool isStandard = error is "invalid_request" or "invalid_client" or "invalid_scope" or "unauthorized_client" or "access_denied";
+            string code = isStandard ? $", {error}" : IsObject(response) ? "" : ", not the JSON of OAuth";
             return $"gave no token (status {(int)answer.StatusCode}{code}). Check the link's TokenUrl, User, password, TokenScope and TokenAudience.";
         }
         return response.Exception switch

@@ -33,6 +33,9 @@ internal sealed class CatalogKeeper(ISchemaStore store, RegistryOptions options,
 
     public Catalog Current => Volatile.Read(ref _current);
 
+    /// <summary>Whether requests use <see cref="Current"/> without a read, until the next read succeeds.</summary>
+    public bool IsAway => _isAway;
+
     /// <summary>Whether <see cref="Current"/> is known to have every change.</summary>
     public bool IsComplete => _isLoaded && !isShared && !_isInDoubt;
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using System.Text.Json.Nodes;
 using System.Text.Unicode;
 using StreamHouse.Schemas.Model;
@@ -7,7 +8,7 @@ using StreamHouse.Schemas.Model;
 namespace StreamHouse.Schemas.Json;
 
 /// <summary>The payloads of a JSON schema: one JSON value in UTF-8.</summary>
-internal sealed class JsonPayloadType(SchemaNode root, string? title) : PayloadType
+internal sealed partial class JsonPayloadType(SchemaNode root, string? title) : PayloadType
 {
     /// <summary>Parsers disagree on which of two equal names counts, so a consumer could read a value that was not checked.</summary>
     private static readonly JsonDocumentOptions Options = new() { MaxDepth = JsonValues.DepthMax, AllowDuplicateProperties = false };
@@ -65,10 +66,13 @@ internal sealed class JsonPayloadType(SchemaNode root, string? title) : PayloadT
         catch (JsonException e)
         {
             // A reason that quotes the payload could reveal a masked value.
-            fault = new("$", $"The payload is not JSON. {(e.Message.StartsWith('\'') ? PlainText.JsonText.PlaceOf(e) : PlainText.JsonText.Describe(e))}");
+            fault = new("$", $"The payload is not JSON. {Quoted().Replace(PlainText.JsonText.Describe(e), "'…'")}");
             return null;
         }
     }
+
+    [GeneratedRegex("'.*'(?= is )|'.*'", RegexOptions.Singleline)]
+    private static partial Regex Quoted();
 
     /// <summary>The parser accepts invalid UTF-8, and escapes of half a surrogate pair. Reading such a string would throw.</summary>
     private static bool IsUnicode(ReadOnlySpan<byte> payload)

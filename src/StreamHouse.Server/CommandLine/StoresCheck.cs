@@ -39,16 +39,7 @@ internal sealed class StoresCheck(ServerSettings settings, TextWriter output)
     // The metadata of a Raft cluster is checked by its start, because only the other nodes know whether it is current.
     private async Task CheckNodeAsync(CancellationToken ct)
     {
-        StoreFinding secret = new("secret", StoreVerdict.Holds, "The file can be read, and is long enough.");
-        try
-        {
-            SecretFile.Read(settings.Get<PeerOptions>().SecretPath);
-        }
-        catch (StartupException e)
-        {
-            secret = new("secret", StoreVerdict.Fails, e.Message);
-        }
-        Print("Cluster", [secret], _ => ExitCode.InvalidConfiguration);
+        CheckSecret(isFleet: false);
         if (Buckets.Of(settings) is { } bucket)
         {
             IReadOnlyList<StoreFinding> store = await StoreCheck.RunAsync(bucket, null, TimeProvider.System, ct);
@@ -60,12 +51,30 @@ internal sealed class StoresCheck(ServerSettings settings, TextWriter output)
         }
     }
 
+    private void CheckSecret(bool isFleet)
+    {
+        StoreFinding secret = new("secret", StoreVerdict.Holds, "The file can be read, and is long enough.");
+        try
+        {
+            SecretFile.Read(settings.Get<PeerOptions>().SecretPath, isFleet);
+        }
+        catch (StartupException e)
+        {
+            secret = new("secret", StoreVerdict.Fails, e.Message);
+        }
+        Print(isFleet ? "Fleet" : "Cluster", [secret], _ => ExitCode.InvalidConfiguration);
+    }
+
     private bool IsCreatedLater(IReadOnlyList<StoreFinding> store) => Buckets.MayCreate(settings)
         && store.Any(finding => finding is { Requirement: StoreRequirement.Exists, Verdict: StoreVerdict.Fails, IsTransient: false });
 
     private async Task CheckStoresAsync(CancellationToken ct)
     {
         PostgresOptions postgres = settings.Get<PostgresOptions>();
+        if (postgres.Url.Length > 0 && settings.Get<PeerOptions>().SecretPath.Length > 0)
+        {
+            CheckSecret(isFleet: true);
+        }
         await using DatabaseCheck database = postgres.Url.Length > 0
             ? await DatabaseCheck.RunAsync(postgres, ct)
             : await DatabaseCheck.RunAsync(settings.Get<SqliteOptions>() with { Path = Path.Combine(_folder, "metadata.db") }, ct);

@@ -73,7 +73,7 @@ internal sealed class AccessControl : IAsyncDisposable
             await Rules.ChangeAsync(KeepSecret, ct);
         }
         _following = Task.WhenAll(
-            loops.PollAsync(BackgroundLoop.AccessRules, RuleKeeper.PollInterval, Rules.ReadAsync, _stop.Token),
+            loops.PollAsync(BackgroundLoop.AccessRules, RuleKeeper.PollInterval, Rules.ReadAsync, mustRead: () => false, _stop.Token),
             Authenticator.Keys is not { } keys ? Task.CompletedTask : loops.RepeatAsync(
                 BackgroundLoop.TokenKeys, () => SigningKeys.RefreshInterval, stop => keys.RefreshAsync().WaitAsync(stop), _stop.Token));
     }

@@ -73,7 +73,7 @@ public sealed class JsonLimitTests
         Bounded(() =>
             Parse(Chain(90, next => next, "{'items':{'$ref':'#'}}")).Check(nested)).ShouldNotBeNull().Problem.ShouldContain("too many steps");
         Bounded(() => Parse("{'items':{'$ref':'#'}}").Check(nested)).ShouldBeNull();
-        Bounded(() => Parse("{}").Check(new string('[', 1_000_000))).ShouldNotBeNull().Problem.ShouldContain("nested beyond the depth of 64.");
+        Bounded(() => Parse("{}").Check(new string('[', 1_000_000))).ShouldNotBeNull().Problem.ShouldContain("depth of 64 has been exceeded");
     }
 
     [Theory]

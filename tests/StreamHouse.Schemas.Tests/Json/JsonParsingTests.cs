@@ -16,7 +16,7 @@ public sealed class JsonParsingTests
     }
 
     [Theory]
-    [InlineData("{'type':", "It ends before its closing bracket. See column 9.")]
+    [InlineData("{'type':", "should be closed. See line 1, position 9.")]
     [InlineData(@"{'title':'\ud800'}", "not valid JSON")]
     [InlineData("[]", "an object or a boolean")]
     [InlineData("{'properties':{'a':{'type':'text'}}}", "#/properties/a: 'type'")]

@@ -22,7 +22,8 @@ public sealed class JsonPayloadTests
     [InlineData("{'id':'o','items':'secret'}", "$.items", "none of the alternatives")]
     [InlineData("{'id':secret}", "$", "not JSON")]
     [InlineData("{'id':'o'} 1", "$", "not JSON")]
-    [InlineData("{'id':'o','id':'o'}", "$", "repeats a name")]
+    [InlineData("{'secret':'o','secret':'o'}", "$", "Duplicate property")]
+    [InlineData("{'id':tsecret}", "$", "is an invalid JSON literal")]
     [InlineData(@"{'id':'o\ud800'}", "$", "Unicode")]
     [InlineData("", "$", "not JSON")]
     public void A_fault_names_the_field_and_quotes_no_value(string payload, string field, string problem)

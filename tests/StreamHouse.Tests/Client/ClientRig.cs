@@ -8,9 +8,9 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Storage.Files;
 using StreamHouse.Storage.Metadata;
+using StreamHouse.Testing.Resources;
 using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.NodeLogs;
-using StreamHouse.Tests.Objects;
 using Messages = StreamHouse.Rpc.V1;
 using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
@@ -75,8 +75,8 @@ public abstract class ClientRig
     {
         using BrokerMetrics metrics = new();
         SqlMetadataStore metadata = Time.Await(SqlMetadataStore.OpenInMemoryAsync(Time, CancellationToken.None));
-        MemoryLogDevice log = new() { RunsAtOnce = true };
-        _ports = new(metadata, new MemoryObjectStore { Clock = Time }, log, Time, new SystemRandomSource(), metrics, NullLoggerFactory.Instance);
+        SteppedLogDevice log = new() { RunsAtOnce = true };
+        _ports = new(metadata, new MemoryObjectStore(Time), log, Time, new SystemRandomSource(), metrics, NullLoggerFactory.Instance);
         Network = new(StartEngine()) { OnBatch = Receive };
         CreateTopic(partitions);
         test();

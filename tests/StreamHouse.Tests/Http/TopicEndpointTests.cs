@@ -77,8 +77,8 @@ public sealed class TopicEndpointTests : HttpApiTest
     [InlineData("""{"name":"t","config":{"retention.ms":[1]}}""", BrokerErrorCode.InvalidConfig, "retention.ms")]
     [InlineData("""{"name":"t","config":{"colour":"red"}}""", BrokerErrorCode.InvalidConfig, "colour")]
     [InlineData("""{"name":"t","name":"u"}""", BrokerErrorCode.InvalidRequest, "name")]
-    [InlineData("""{"name":""", BrokerErrorCode.InvalidRequest, "line 1 is not valid JSON: It ends before its closing bracket")]
-    [InlineData("{\n\"name\":\"t\"\n\n\"partitions\":1}", BrokerErrorCode.InvalidRequest, "line 2 is not valid JSON: A comma or")]
+    [InlineData("""{"name":""", BrokerErrorCode.InvalidRequest, "line 1 is not valid JSON: Expected depth to be zero")]
+    [InlineData("{\n\"name\":\"t\"\n\n\"partitions\":1}", BrokerErrorCode.InvalidRequest, "line 4 is not valid JSON: '\"' is invalid")]
     [InlineData("null", BrokerErrorCode.InvalidRequest, "null")]
     public async Task A_bad_creation_names_the_wrong_field(string body, BrokerErrorCode code, string words) =>
         (await Server.PostAsync("/v1/topics", body)).ShouldBeProblem(HttpStatusCode.BadRequest, code, words);

@@ -104,6 +104,8 @@ public sealed class TokenLoginTests
     [InlineData(400, """{"error":"example/secret"}""", 1, "(status 400)")]
     [InlineData(307, "", 1, "status 307")]
     [InlineData(200, "<html>", 1, "not the JSON of OAuth")]
+    [InlineData(200, "[]", 1, "not the JSON of OAuth")]
+    [InlineData(400, "\"Unauthorized\"", 1, "not the JSON of OAuth")]
     [InlineData(200, """{"access_token":7}""", 1, "gave no token")]
     [InlineData(200, """{"access_token":"a\u0001b=c"}""", 1, "control characters")]
     [InlineData(200, " ", 70_000, "more than 64 KiB")]

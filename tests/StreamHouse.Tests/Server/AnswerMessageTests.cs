@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Services.Messages;
@@ -42,6 +43,14 @@ public sealed class AnswerMessageTests
         };
     }
 
-    private object Construct(ConstructorInfo constructor) => constructor.Invoke(
-        [.. constructor.GetParameters().Select(p => _nulls.Create(p).WriteState == NullabilityState.Nullable ? null : Create(p.ParameterType))]);
+    private object Construct(ConstructorInfo constructor)
+    {
+        object answer = constructor.Invoke(
+            [.. constructor.GetParameters().Select(p => _nulls.Create(p).WriteState == NullabilityState.Nullable ? null : Create(p.ParameterType))]);
+        foreach (PropertyInfo property in answer.GetType().GetProperties().Where(p => p.IsDefined(typeof(RequiredMemberAttribute))))
+        {
+            property.SetValue(answer, _nulls.Create(property).WriteState == NullabilityState.Nullable ? null : Create(property.PropertyType));
+        }
+        return answer;
+    }
 }

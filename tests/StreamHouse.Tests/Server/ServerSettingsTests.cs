@@ -204,7 +204,7 @@ public sealed class ServerSettingsTests : FolderTest
 
         error.ShouldContain("line 3 is not valid JSON");
         TryRead(["--config", Write("{\n \"GrpcPort\": 1\n\n // Next\n \"HttpPort\": 2\n}")], []).Error
-            .ShouldContain("line 2 is not valid JSON: A comma or a closing bracket is missing.");
+            .ShouldContain("line 5 is not valid JSON: '\"' is invalid after a value.");
     }
 
     [Fact]

@@ -5,7 +5,6 @@ using StreamHouse.Broker.Quorum.Replicas;
 using StreamHouse.Client;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Elasticity;
-using StreamHouse.Contracts.Topics;
 using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Broker.Elasticity.Balancing;

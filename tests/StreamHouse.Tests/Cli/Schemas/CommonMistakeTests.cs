@@ -73,9 +73,9 @@ public sealed class CommonMistakeTests : SchemaCommandRig
         warning.Split('\n', StringSplitOptions.RemoveEmptyEntries).ShouldHaveSingleItem()
             .ShouldMatch(@"line 1.*\$\.day.*digits of a date.*\$\.at.*like seconds");
 
-        (await RunAsync(produce, "[\n  {}\n]", ExitCode.Usage)).Error.ShouldMatch(@"line 1.*ends before its closing bracket.*\n.*JSON array");
+        (await RunAsync(produce, "[\n  {}\n]", ExitCode.Usage)).Error.ShouldMatch(@"line 1.*open JSON object or array.*\n.*JSON array");
         (await RunAsync(produce, "{\n}", ExitCode.Usage)).Error.ShouldContain("jq -c . FILE");
-        (await RunAsync(produce, "// Orders of April", ExitCode.Usage)).Error.ShouldContain("It has only a comment.");
+        (await RunAsync(produce, "// Orders of April", ExitCode.Usage)).Error.ShouldContain("does not contain any JSON tokens");
         (await RunAsync("produce orders", "[\n  {}\n]")).Error.ShouldContain("JSON array");
     }
 
@@ -86,9 +86,9 @@ public sealed class CommonMistakeTests : SchemaCommandRig
         {
             Save(name, "{\n  \"type\": \"string\",\n\n}\n");
             (await RunAsync($"schema register a @{name}", exits: ExitCode.Failure)).Error
-                .ShouldContain("A comma stands before a closing bracket. See line 2, column 19.");
+                .ShouldMatch("trailing comma.*See line 4, position 1");
             Save(name, "{\n  \"type\": \"string\"\n  \"doc\": \"\"\n}\n");
-            (await RunAsync($"schema register a @{name}", exits: ExitCode.Failure)).Error.ShouldContain("is missing. See line 2,");
+            (await RunAsync($"schema register a @{name}", exits: ExitCode.Failure)).Error.ShouldMatch("invalid after a value.*See line 3,");
             Save(name, "```json\n{}\n```\n");
             (await RunAsync($"schema register a @{name}", exits: ExitCode.Failure)).Error.ShouldContain("Markdown");
         }
