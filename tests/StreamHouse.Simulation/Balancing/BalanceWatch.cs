@@ -2,7 +2,6 @@ using StreamHouse.Broker.Cluster;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Client;
 using StreamHouse.Contracts.Elasticity;
-using StreamHouse.Contracts.Topics;
 using StreamHouse.Simulation.Quorums;
 using StreamHouse.Simulation.Scenarios;
 using StreamHouse.Simulation.World.Metadata;

@@ -1,6 +1,5 @@
 using StreamHouse.Client;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Recovery;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records.Partitioning;

@@ -1,7 +1,6 @@
 using StreamHouse.Broker.Mirroring.Links;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Client;
-using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Mirrors;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Records;
