@@ -18,10 +18,14 @@ internal sealed record AuditSearch(string? User, string? Action, string? Outcome
     private static readonly string[] Outcomes = [.. Enum.GetNames<AuditOutcome>().Select(JsonNamingPolicy.SnakeCaseLower.ConvertName)];
 
     /// <summary>Refuses a typo. Otherwise an empty list would suggest that nothing has happened.</summary>
+    // A reply cuts a long message, so the likely ones come first.
+    private static string ListActionsLike(string text) =>
+        string.Join(", ", Actions.OrderByDescending(action => action.Contains(text, StringComparison.OrdinalIgnoreCase)));
+
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.InvalidRequest"/>.</exception>
     public void Validate()
     {
-        string? problem = Action is not null && !Actions.Contains(Action) ? $"There is no action '{Action}'. Use {string.Join(", ", Actions)}."
+        string? problem = Action is not null && !Actions.Contains(Action) ? $"There is no action '{Action}'. Use {ListActionsLike(Action)}."
             : Outcome is not null && !Outcomes.Contains(Outcome) ? $"There is no outcome '{Outcome}'. Use {string.Join(", ", Outcomes)}."
             : Limit is < 1 or > LimitMax ? $"'limit' is {Limit}. It must be from 1 to {LimitMax}."
             : Before < 0 || FromMs < 0 ? "'before' and 'from' must not be negative."

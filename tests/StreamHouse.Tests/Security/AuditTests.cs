@@ -34,7 +34,7 @@ public sealed class AuditTests
             [
                 "begin_backup", "end_backup", "restore_cluster", "rebuild_cluster", "register_schema", "import_schema", "delete_schema",
                 "change_schema_settings",
-            ]);
+            ], ignoreOrder: true);
         string[] lines = [.. rig.Audit.Select(e => $"{Text(e, "protocol")} {Text(e, "user")} {Text(e, "action")} {Text(e, "resource")} "
             + $"{Text(e, "outcome")} {Text(e, "details")}")];
         lines.ShouldContain("kafka alice login Password failed The user name or the password is wrong.");

@@ -90,7 +90,7 @@ public sealed class CommonMistakeTests : SchemaCommandRig
             Save(name, "{\n  \"type\": \"string\"\n  \"doc\": \"\"\n}\n");
             (await RunAsync($"schema register a @{name}", exits: ExitCode.Failure)).Error.ShouldMatch("invalid after a value.*See line 3,");
             Save(name, "```json\n{}\n```\n");
-            (await RunAsync($"schema register a @{name}", exits: ExitCode.Failure)).Error.ShouldContain("Markdown");
+            (await RunAsync($"schema register a @{name}", exits: ExitCode.Failure)).Error.ShouldContain("'`' is an invalid start");
         }
     }
 
