@@ -17,11 +17,11 @@ internal sealed record AuditSearch(string? User, string? Action, string? Outcome
     private static readonly string[] Actions = [Changes, .. AuditAction.Names];
     private static readonly string[] Outcomes = [.. Enum.GetNames<AuditOutcome>().Select(JsonNamingPolicy.SnakeCaseLower.ConvertName)];
 
-    /// <summary>Refuses a typo. Otherwise an empty list would suggest that nothing has happened.</summary>
     // A reply cuts a long message, so the likely ones come first.
     private static string ListActionsLike(string text) =>
         string.Join(", ", Actions.OrderByDescending(action => action.Contains(text, StringComparison.OrdinalIgnoreCase)));
 
+    /// <summary>Refuses a typo. Otherwise an empty list would suggest that nothing has happened.</summary>
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.InvalidRequest"/>.</exception>
     public void Validate()
     {
