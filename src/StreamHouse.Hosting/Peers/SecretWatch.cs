@@ -24,6 +24,10 @@ internal sealed partial class SecretWatch : IDisposable
         (_path, _file, _trust, _log) = (path, file, trust, log);
         _timer = clock.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _timer.Change(ServerTls.CheckInterval, Timeout.InfiniteTimeSpan);
+        if (file.Next is not null)
+        {
+            AcceptsNext(log, path + SecretFile.NextSuffix);
+        }
     }
 
     public string? Current => _file.Current;

@@ -23,7 +23,7 @@ internal sealed class LinkPort(LinkTrust trust) : IDisposable
     private static readonly LinkFailure ClearText = new(LinkFault.NoLink, "it speaks no TLS. It may be a client, or run release 0.6.0");
 
     private static readonly LinkFailure NoHandshake = new(
-        LinkFault.NoLink, "it does not trust this server. It lacks this cluster's secret (Peers:SecretPath), or has another Peers:TlsAuthorityPath");
+        LinkFault.NoLink, "it does not trust this server. It has another secret (Peers:SecretPath), or another Peers:TlsAuthorityPath");
 
     private readonly Lock _lock = new();
     private readonly HashSet<LinkSocket> _open = [];

@@ -9,7 +9,7 @@ namespace StreamHouse.Raft.Hosting.Links;
 [SuppressMessage("Design", "CA1001", Justification = "A token source without a timer holds nothing.")]
 internal class LinkTrust(LinkKeys keys)
 {
-    public static readonly LinkFailure OtherSecret = new(LinkFault.OtherSecret, "it lacks this cluster's secret (Peers:SecretPath)");
+    public static readonly LinkFailure OtherSecret = new(LinkFault.OtherSecret, "it has another secret than this server (Peers:SecretPath)");
 
     private static readonly LinkFailure Unmarked = new(
         LinkFault.Untrusted, "its certificate does not come from a secret. If it has Peers:TlsCertificatePath, this server needs that too");

@@ -58,12 +58,13 @@ public sealed class PeerTlsTests(S3Server s3) : FolderTest, IClassFixture<S3Serv
         await formerHttp.UntilLedAsync();
         await withStoredKey.ProduceAsync(topic, 0, "a");
 
+        await agent.WaitForLogAsync("now accepts the secret in");
         File.Move($"{secret}.next", secret);
         await agent.WaitForLogAsync("now accepts only the secret");
         await api.WaitForLogAsync("now accepts only the secret");
 
         await formerHttp.UntilFailingAsync(["agents"]);
-        await agent.WaitForLogAsync("it lacks this cluster's secret");
+        await agent.WaitForLogAsync("has another secret");
         await apiHttp.UntilLedAsync();
         await withFile.ProduceAsync(topic, 0, "b");
         (await withFile.FetchAsync(topic, 0, 0)).ShouldBe([(0L, "a"), (1L, "b")]);

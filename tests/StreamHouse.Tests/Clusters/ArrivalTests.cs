@@ -24,7 +24,7 @@ public sealed class ArrivalTests
 
         await cluster.StartAsync("b");
         await cluster.ShouldServeAsync("b");
-        cluster.Site.LogOf("a").All.ShouldContain(line => line.Contains("lacks this cluster's secret"));
+        cluster.Site.LogOf("a").All.ShouldContain(line => line.Contains("has another secret"));
     }
 
     [Fact]
