@@ -12,6 +12,7 @@ using StreamHouse.Client;
 using StreamHouse.Client.Transport;
 using StreamHouse.FrontEnds.Grpc.Limits;
 using StreamHouse.Services.Security.Web;
+using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Http;
 using StreamHouse.Tests.Rpc;
 
@@ -25,7 +26,8 @@ public sealed class ConnectionErrorTests
     [Fact]
     public async Task Http_port_is_told_apart_from_the_grpc_port()
     {
-        await using HttpTestServer server = await HttpTestServer.StartAsync(new MemoryBroker());
+        await using EngineRig engine = await EngineRig.StartAsync();
+        await using HttpTestServer server = await HttpTestServer.StartAsync(engine.Broker);
         using TcpListener relay = new(IPAddress.Loopback, 0);
         relay.Start();
         _ = RelayAsync(relay, server.Client.BaseAddress!.Port);
@@ -70,8 +72,9 @@ public sealed class ConnectionErrorTests
         CertificateRequest request = new("CN=localhost", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
         DateTimeOffset now = TimeProvider.System.GetUtcNow();
         using X509Certificate2 certificate = request.CreateSelfSigned(now.AddDays(-1), now.AddDays(1));
+        await using EngineRig engine = await EngineRig.StartAsync();
         await using GrpcTestServer server = await GrpcTestServer.StartAsync(
-            new MemoryBroker(), register: services => services.Configure<KestrelServerOptions>(kestrel => kestrel.ConfigureEndpointDefaults(listen =>
+            engine.Broker, register: services => services.Configure<KestrelServerOptions>(kestrel => kestrel.ConfigureEndpointDefaults(listen =>
             {
                 listen.Protocols = HttpProtocols.Http2;
                 listen.UseLimits();

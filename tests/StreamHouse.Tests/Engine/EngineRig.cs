@@ -66,6 +66,9 @@ internal sealed class EngineRig : IAsyncDisposable
 
     public LocalBroker Broker { get; private set; } = null!;
 
+    /// <summary>Wraps the broker for a front end. It does not follow a restart.</summary>
+    public FaultyBroker Faults => field ??= new(Broker);
+
     public BrokerMetrics Metrics => _metrics;
 
     public GatedLogDevice Log { get; private set; } = null!;

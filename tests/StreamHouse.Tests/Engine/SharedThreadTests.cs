@@ -230,29 +230,16 @@ public sealed class SharedThreadTests
             .Where(p => p.PropertyType is { IsInterface: true, IsGenericType: false } type && type != typeof(IPayloadCheck))
             .Where(p => !BriefPorts.Contains(p.PropertyType)))
         {
-            var proxy = (WatchedPort)DispatchProxy.Create(port.PropertyType, typeof(WatchedPort));
-            (proxy.Inner, proxy.Calls) = (port.GetValue(ports), _calls);
-            port.SetValue(ports, proxy);
+            object? inner = port.GetValue(ports);
+            port.SetValue(ports, Proxy.Of(port.PropertyType, (method, args) =>
+            {
+                // Properties only read memory.
+                bool isShared = !method.IsSpecialName && CurrentWork.MustBeShort;
+                _calls.AddOrUpdate(method.Name, isShared, (_, was) => was || isShared);
+                return method.Invoke(inner ?? throw new IOException("The rig lacks this port."), BindingFlags.DoNotWrapExceptions, null, args, null);
+            }));
         }
         return ports;
-    }
-
-    // Not sealed, because the proxy derives from it.
-#pragma warning disable CA1852
-    internal class WatchedPort : DispatchProxy
-#pragma warning restore CA1852
-    {
-        public object? Inner { get; set; }
-
-        public ConcurrentDictionary<string, bool> Calls { get; set; } = null!;
-
-        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
-        {
-            // Properties only read memory.
-            bool isShared = !targetMethod!.IsSpecialName && CurrentWork.MustBeShort;
-            Calls.AddOrUpdate(targetMethod.Name, isShared, (_, was) => was || isShared);
-            return targetMethod.Invoke(Inner ?? throw new IOException("The rig lacks this port."), BindingFlags.DoNotWrapExceptions, null, args, null);
-        }
     }
 
     // A proxy cannot pass the records on. The first check only looks up ids.

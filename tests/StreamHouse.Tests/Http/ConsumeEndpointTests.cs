@@ -58,8 +58,9 @@ public sealed class ConsumeEndpointTests : HttpApiTest
         Answer seek = await Server.GetAsync($"{Path}?offset=3");
 
         (refused.Status, repeated.Status).ShouldBe((HttpStatusCode.RequestedRangeNotSatisfiable, HttpStatusCode.RequestedRangeNotSatisfiable));
-        Values(seek).ShouldBe(["3"]);
-        string consent = $"topicId={seek.Json["topicId"]}";
+        seek.Status.ShouldBe(HttpStatusCode.RequestedRangeNotSatisfiable);
+        string consent = $"topicId={(await Server.GetAsync($"{Path}?offset=0")).Json["topicId"]}";
+        Values(await Server.GetAsync($"{Path}?offset=3&{consent}")).ShouldBe(["3"]);
         ((string)refused.Json["detail"]!).ShouldContain(consent);
         Values(await Server.GetAsync($"{Path}?offset=2&{consent}")).ShouldBe(["2", "3"]);
     }
@@ -146,7 +147,7 @@ public sealed class ConsumeEndpointTests : HttpApiTest
     [Fact]
     public async Task Batches_cut_into_pieces_are_read_whole()
     {
-        Broker.PieceBytesMax = 13;
+        Faults.PieceBytesMax = 13;
         await ProduceAsync(5);
         Values(await Server.GetAsync("/v1/topics/t/partitions/0/records?offset=2")).ShouldBe(["2", "3", "4"]);
     }
@@ -168,7 +169,7 @@ public sealed class ConsumeEndpointTests : HttpApiTest
     {
         await Server.CreateTopicAsync("t");
         Task<Answer> waiting = Server.GetAsync("/v1/topics/t/partitions/0/records?wait=300s");
-        await Eventually.TrueAsync(() => Broker.WaitingFetches == 1);
+        await Eventually.TrueAsync(() => Faults.WaitingFetches == 1);
         await Server.PostAsync("/v1/topics/t/records", """{"records":[{"value":"new"}]}""");
         Values(await waiting).ShouldBe(["new"]);
     }
@@ -188,10 +189,10 @@ public sealed class ConsumeEndpointTests : HttpApiTest
         await Server.CreateTopicAsync("t");
         using var leaving = new CancellationTokenSource();
         Task<HttpResponseMessage> waiting = Server.Client.GetAsync("/v1/topics/t/partitions/0/records?wait=300s", leaving.Token);
-        await Eventually.TrueAsync(() => Broker.WaitingFetches == 1);
+        await Eventually.TrueAsync(() => Faults.WaitingFetches == 1);
         await leaving.CancelAsync();
         await Should.ThrowAsync<OperationCanceledException>(waiting);
-        await Eventually.TrueAsync(() => Broker.WaitingFetches == 0);
+        await Eventually.TrueAsync(() => Faults.WaitingFetches == 0);
     }
 
     [Fact]
@@ -199,7 +200,7 @@ public sealed class ConsumeEndpointTests : HttpApiTest
     {
         await Server.CreateTopicAsync("t");
         Task<Answer> waiting = Server.GetAsync("/v1/topics/t/partitions/0/records?wait=300s");
-        await Eventually.TrueAsync(() => Broker.WaitingFetches == 1);
+        await Eventually.TrueAsync(() => Faults.WaitingFetches == 1);
         await Server.StopAsync(Eventually.Limit);
         (await waiting).ShouldBeProblem(HttpStatusCode.ServiceUnavailable, BrokerErrorCode.ShuttingDown, "shutting down");
         Server.Logs.All.ShouldBeEmpty();

@@ -16,7 +16,7 @@ public sealed class EventsEndpointTests : HttpApiTest
         await Server.CreateTopicAsync("t", 2);
         await ProduceAsync(0, "before");
         await using EventStream events = await EventStream.OpenAsync(Server, "/v1/topics/t/events");
-        await Eventually.TrueAsync(() => Broker.WaitingFetches == 1);
+        await Eventually.TrueAsync(() => Faults.WaitingFetches == 1);
         await ProduceAsync(1, "one");
         ServerEvent first = (await events.ReadAsync())!;
         (first.Kind, first.Value, (int)first.Json["partition"]!, first.Offsets).ShouldBe(("message", "one", 1, "0:1,1:1"));
@@ -53,15 +53,15 @@ public sealed class EventsEndpointTests : HttpApiTest
     public async Task Ids_are_plain_until_the_last_server_is_upgraded()
     {
         await Server.CreateTopicAsync("t", 2);
-        Broker.HasOlderServers = true;
+        Faults.HasOlderServers = true;
         await using EventStream events = await EventStream.OpenAsync(Server, "/v1/topics/t/events");
         await ProduceAsync(1, "during the upgrade");
         (await events.ReadAsync())!.Id.ShouldBe("0:0,1:1");
 
-        Broker.HasOlderServers = false;
+        Faults.HasOlderServers = false;
         await ProduceAsync(1, "after it");
 
-        (await events.ReadAsync())!.Id.ShouldStartWith("0:0:0,1:2:0@");
+        (await events.ReadAsync())!.Id.ShouldStartWith("0:0:1,1:2:1@");
     }
 
     [Fact]
@@ -127,7 +127,7 @@ public sealed class EventsEndpointTests : HttpApiTest
     {
         await Server.CreateTopicAsync("t");
         await using EventStream events = await EventStream.OpenAsync(Server, "/v1/topics/t/events");
-        await Eventually.TrueAsync(() => Broker.WaitingFetches == 1);
+        await Eventually.TrueAsync(() => Faults.WaitingFetches == 1);
         await Server.SendAsync(HttpMethod.Delete, "/v1/topics/t");
         ServerEvent problem = (await events.ReadAsync())!;
         (problem.Kind, (string?)problem.Json["code"]).ShouldBe(("problem", "UnknownTopic"));
@@ -139,9 +139,9 @@ public sealed class EventsEndpointTests : HttpApiTest
     {
         await Server.CreateTopicAsync("t");
         EventStream events = await EventStream.OpenAsync(Server, "/v1/topics/t/events");
-        await Eventually.TrueAsync(() => Broker.WaitingFetches == 1);
+        await Eventually.TrueAsync(() => Faults.WaitingFetches == 1);
         await events.DisposeAsync();
-        await Eventually.TrueAsync(() => Broker.WaitingFetches == 0 && Server.Service<EventStreams>().Open == 0);
+        await Eventually.TrueAsync(() => Faults.WaitingFetches == 0 && Server.Service<EventStreams>().Open == 0);
     }
 
     [Fact]

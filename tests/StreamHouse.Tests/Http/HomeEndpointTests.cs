@@ -41,7 +41,7 @@ public sealed class HomeEndpointTests : HttpApiTest
     [Fact]
     public async Task Terminals_get_text_with_the_failing_stores()
     {
-        Broker.Health = _ => Task.FromResult(
+        Faults.Health = () => Task.FromResult(
             new HealthReport(HealthState.Degraded, [new HealthCheck("objectStore", "<b>gone</b>", TimeSpan.FromSeconds(5))]));
 
         Answer page = await GetAsync("/", "*/*");

@@ -47,7 +47,7 @@ public sealed class OffsetEndpointTests : HttpApiTest
     {
         await Server.CreateTopicAsync("t", 2);
         (await Server.GetAsync($"/v1/topics/t/{path}")).Status.ShouldBe(HttpStatusCode.OK);
-        Broker.Asked.ShouldBe(asked);
+        Faults.Asked.ShouldBe(asked);
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json.Nodes;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Partitions;
 using StreamHouse.FrontEnds.Http;
 using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.Records.Partitioning;
@@ -130,7 +131,7 @@ public sealed class ProduceEndpointTests : HttpApiTest
     [Fact]
     public async Task Records_beyond_the_maximum_batch_size_are_split_in_order()
     {
-        await Server.PostAsync("/v1/topics", """{"name":"t","config":{"max.message.bytes":1024}}""");
+        await Server.PostAsync("/v1/topics", """{"name":"t","partitions":1,"config":{"max.message.bytes":1024}}""");
         var records = new JsonArray([.. Enumerable.Range(0, 20).Select(i => new JsonObject { ["value"] = new string((char)('a' + i), 300) })]);
         Answer produced = await Server.PostAsync("/v1/topics/t/records", new JsonObject { ["records"] = records }.ToJsonString());
         produced.Json["records"]!.AsArray().Select(r => (long)r!["offset"]!).ShouldBe(Offsets(20));
@@ -140,7 +141,7 @@ public sealed class ProduceEndpointTests : HttpApiTest
     [Fact]
     public async Task A_record_beyond_the_maximum_batch_size_fails_alone()
     {
-        await Server.PostAsync("/v1/topics", """{"name":"t","config":{"max.message.bytes":1024}}""");
+        await Server.PostAsync("/v1/topics", """{"name":"t","partitions":1,"config":{"max.message.bytes":1024}}""");
         Answer produced = await Server.PostAsync(
             "/v1/topics/t/records", $$"""{"records":[{"value":"a"},{"value":"{{new string('x', 2000)}}"},{"value":"b"}]}""");
         produced.ShouldBeProblem(HttpStatusCode.RequestEntityTooLarge, BrokerErrorCode.BatchTooLarge, "1 of 3 records");
@@ -153,7 +154,8 @@ public sealed class ProduceEndpointTests : HttpApiTest
     [Fact]
     public async Task A_partition_that_fails_does_not_hide_what_others_acknowledged()
     {
-        Broker.FullPartition = 1;
+        Faults.OnAppend = request =>
+            request.Partition.Partition == 1 ? Task.FromResult(AppendResult.Refused(BrokerErrorCode.NoSpace, "No space left.")) : null;
         await Server.CreateTopicAsync("t", 2);
         Answer produced = await Server.PostAsync("/v1/topics/t/records", """{"records":[{"value":"a","partition":0},{"value":"b","partition":1}]}""");
         produced.ShouldBeProblem(HttpStatusCode.InsufficientStorage, BrokerErrorCode.NoSpace, "1 of 2");

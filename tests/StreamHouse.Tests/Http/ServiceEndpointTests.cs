@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Routing;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Diagnostics;
+using StreamHouse.Contracts.Partitions;
 using StreamHouse.FrontEnds.Http;
 using StreamHouse.FrontEnds.Http.Problems;
 using StreamHouse.Tests.Metrics;
@@ -21,6 +22,7 @@ public sealed class ServiceEndpointTests : HttpApiTest
     public async Task Status_shows_the_brokers_figures()
     {
         await Server.CreateTopicAsync("t", 3);
+        Faults.Status = Broker.Server.Status with { NodeLogBytes = 42 };
         JsonNode status = (await Server.GetAsync("/v1/status")).Json;
         ((int)status["partitions"]!).ShouldBe(3);
         ((long)status["nodeLogBytes"]!).ShouldBe(42);
@@ -31,7 +33,7 @@ public sealed class ServiceEndpointTests : HttpApiTest
     public async Task Readiness_lists_the_stores_and_liveness_ignores_them()
     {
         HealthCheck metadata = new("metadata", null, null), objects = new("objectStore", "The bucket is gone.", TimeSpan.FromSeconds(125.7));
-        Broker.Health = _ => Task.FromResult(new HealthReport(HealthState.Degraded, [metadata, objects]));
+        Faults.Health = () => Task.FromResult(new HealthReport(HealthState.Degraded, [metadata, objects]));
         Answer degraded = await Server.GetAsync("/health/ready");
         degraded.Status.ShouldBe(HttpStatusCode.OK);
         degraded.Text.ShouldBe(
@@ -39,7 +41,7 @@ public sealed class ServiceEndpointTests : HttpApiTest
             {"status":"degraded","checks":[{"name":"metadata","status":"ok"},{"name":"objectStore","status":"failing","detail":"The bucket is gone.","secondsSinceSuccess":125}]}
             """.Trim());
 
-        Broker.Health = _ => Task.FromResult(new HealthReport(HealthState.Unavailable, [metadata, objects]));
+        Faults.Health = () => Task.FromResult(new HealthReport(HealthState.Unavailable, [metadata, objects]));
         Clock.Advance(Options.HealthCacheTime);
         Answer unavailable = await Server.GetAsync("/health/ready");
         unavailable.ShouldBeProblem(HttpStatusCode.ServiceUnavailable, BrokerErrorCode.StorageFailed, "125 s after its last success: The bucket is gone.");
@@ -50,7 +52,7 @@ public sealed class ServiceEndpointTests : HttpApiTest
     [Fact]
     public async Task A_hanging_check_makes_the_server_not_ready()
     {
-        Broker.Health = _ => new TaskCompletionSource<HealthReport>().Task;
+        Faults.Health = () => new TaskCompletionSource<HealthReport>().Task;
         int timers = Clock.PendingTimers;
         Task<Answer> probe = Server.GetAsync("/health/ready");
         // One timer cancels the check, and the other ends the wait for it.
@@ -63,12 +65,17 @@ public sealed class ServiceEndpointTests : HttpApiTest
     public async Task Concurrent_probes_share_one_check()
     {
         var release = new TaskCompletionSource<HealthReport>();
-        Broker.Health = _ => release.Task;
+        int checks = 0;
+        Faults.Health = () =>
+        {
+            Interlocked.Increment(ref checks);
+            return release.Task;
+        };
         Task<Answer>[] probes = [.. Enumerable.Range(0, 5).Select(_ => Server.GetAsync("/health/ready"))];
-        await Eventually.TrueAsync(() => Broker.HealthChecks > 0);
+        await Eventually.TrueAsync(() => Volatile.Read(ref checks) > 0);
         release.SetResult(new HealthReport(HealthState.Ready, []));
         (await Task.WhenAll(probes)).ShouldAllBe(a => a.Status == HttpStatusCode.OK);
-        Broker.HealthChecks.ShouldBe(1);
+        checks.ShouldBe(1);
     }
 
     [Fact]
@@ -77,7 +84,7 @@ public sealed class ServiceEndpointTests : HttpApiTest
         await Server.CreateTopicAsync("t");
         foreach (BrokerErrorCode code in Enum.GetValues<BrokerErrorCode>().Where(c => c != BrokerErrorCode.None))
         {
-            Broker.AppendError = code;
+            Faults.OnAppend = _ => Task.FromResult(AppendResult.Refused(code, "As the test wishes."));
             Answer answer = await Server.PostAsync("/v1/topics/t/records", """{"records":[{"value":"v"}]}""");
             answer.ShouldBeProblem((HttpStatusCode)HttpStatus.Of(code), code, "As the test wishes");
             ((int)answer.Status).ShouldBeInRange(400, 599);
@@ -96,7 +103,7 @@ public sealed class ServiceEndpointTests : HttpApiTest
     [Fact]
     public async Task An_internal_error_reveals_no_details()
     {
-        Broker.Health = _ => throw new InvalidOperationException("secret");
+        Faults.Health = () => throw new InvalidOperationException("secret");
         Answer answer = await Server.GetAsync("/health/ready");
         answer.ShouldBeProblem(HttpStatusCode.InternalServerError, BrokerErrorCode.Internal, "log");
         answer.Text.ShouldNotContain("secret");

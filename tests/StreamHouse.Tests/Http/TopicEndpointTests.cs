@@ -93,6 +93,6 @@ public sealed class TopicEndpointTests : HttpApiTest
     {
         await Server.CreateTopicAsync("t", 3);
         (await Server.SendAsync(HttpMethod.Patch, "/v1/topics/t", """{"partitions":2}"""))
-            .ShouldBeProblem(HttpStatusCode.BadRequest, BrokerErrorCode.InvalidPartitions, "more");
+            .ShouldBeProblem(HttpStatusCode.BadRequest, BrokerErrorCode.InvalidPartitions, "can only grow");
     }
 }

@@ -22,7 +22,7 @@ public sealed class WideEventIdTests : HttpApiTest
         id.Length.ShouldBeLessThan(400);
         (await ReadFirstAsync(id)).Value.ShouldBe("b");
         string former = string.Join(',', Enumerable.Range(0, 200).Select(partition => $"{partition}:{(partition == 150 ? 1 : 0)}"));
-        Broker.HasOlderServers = true;
+        Faults.HasOlderServers = true;
         ServerEvent plain = await ReadFirstAsync(former);
         (plain.Value, plain.Id).ShouldBe(("b", former.Replace("150:1", "150:2", StringComparison.Ordinal)));
     }

@@ -7,20 +7,25 @@ using StreamHouse.Contracts.Partitions;
 using StreamHouse.Hosting.Peers;
 using StreamHouse.Services.Insight;
 using StreamHouse.Tests.Support;
-using ClusterEvent = StreamHouse.Contracts.Cluster.ClusterEvent;
 using LaggingGroup = StreamHouse.Contracts.Insight.LaggingGroup;
-using TopicPartition = StreamHouse.Contracts.Topics.TopicPartition;
 
 namespace StreamHouse.Tests.Insight;
 
 /// <summary>Servers that report made-up figures. Their reports pass through the messages that real servers send.</summary>
-internal sealed class FakeFleet(ManualTimeProvider clock) : IClusterAdmin, IReportingPeers
+internal sealed class FakeFleet(ManualTimeProvider clock) : IReportingPeers
 {
     public List<FakeServer> Servers { get; } = [];
 
     public int Offline { get; set; }
 
     public Timeline OwnTimeline { get; set; } = new(clock.GetUtcNow(), []);
+
+    public IClusterAdmin Admin => Proxy.Of<IClusterAdmin>((method, _) => method.Name switch
+    {
+        nameof(IClusterAdmin.Summarize) => Summarize(),
+        nameof(IClusterAdmin.ReadTimeline) => OwnTimeline,
+        _ => throw new NotSupportedException(),
+    });
 
     public FakeServer Add(string name, double recordsPerSecond, long microseconds = 1000)
     {
@@ -29,8 +34,6 @@ internal sealed class FakeFleet(ManualTimeProvider clock) : IClusterAdmin, IRepo
     }
 
     public ClusterSummary Summarize() => new(1, [.. Servers.Select(s => new AgentSummary(s.Node, AgentState.Running, 1, 0))], 1, 9, Offline, 0);
-
-    public Timeline ReadTimeline() => OwnTimeline;
 
     public async Task<ServerReport> ReadActivityAsync(ClusterNode server, ReportQuery query)
     {
@@ -45,18 +48,6 @@ internal sealed class FakeFleet(ManualTimeProvider clock) : IClusterAdmin, IRepo
         };
         return report with { Activity = activity };
     }
-
-    public Task<ClusterReport> DescribeAsync(CancellationToken ct) => throw new NotSupportedException();
-
-    public Task<AssignmentPage> ListAssignmentsAsync(AssignmentQuery query, CancellationToken ct) => throw new NotSupportedException();
-
-    public IAsyncEnumerable<IReadOnlyList<ClusterEvent>> WatchAsync(CancellationToken ct) => throw new NotSupportedException();
-
-    public Task SetDrainingAsync(string agentId, bool draining, CancellationToken ct) => throw new NotSupportedException();
-
-    public Task MoveAsync(TopicPartition partition, string? agentId, CancellationToken ct) => throw new NotSupportedException();
-
-    public Task<IReadOnlyList<PartitionMove>> RebalanceAsync(bool dryRun, CancellationToken ct) => throw new NotSupportedException();
 }
 
 /// <summary>A server with a steady rate, one append in each step, and a lag of 5.</summary>

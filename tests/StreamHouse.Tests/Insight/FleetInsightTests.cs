@@ -1,30 +1,39 @@
+using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Diagnostics;
 using StreamHouse.Contracts.Insight;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Services.Health;
 using StreamHouse.Services.Insight;
-using StreamHouse.Tests.Http;
+using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Insight;
 
 /// <summary>How one server adds up the reports of all.</summary>
-public sealed class FleetInsightTests
+public sealed class FleetInsightTests : IAsyncLifetime
 {
     private readonly ManualTimeProvider _clock = new();
     private readonly FakeFleet _fleet;
-    private readonly FleetInsight _insight;
     private readonly FakeServer _a;
     private readonly FakeServer _b;
+    private EngineRig _engine = null!;
+    private FleetInsight _insight = null!;
 
     public FleetInsightTests()
     {
         _fleet = new FakeFleet(_clock);
         (_a, _b) = (_fleet.Add("a", recordsPerSecond: 1, microseconds: 1000), _fleet.Add("b", recordsPerSecond: 10, microseconds: 50_000));
-        MemoryBroker broker = new() { Admin = _fleet };
+    }
+
+    public async ValueTask InitializeAsync()
+    {
+        _engine = await EngineRig.StartAsync();
+        IBroker broker = new FaultyBroker(_engine.Broker) { Admin = _fleet.Admin }.Broker;
         _insight = new FleetInsight(broker, new ReadinessProbe(broker, ReadinessTimes.Default, _clock), _clock, _fleet);
     }
+
+    public ValueTask DisposeAsync() => _engine.DisposeAsync();
 
     [Fact]
     public async Task Nobody_is_asked_until_somebody_watches_and_then_a_hundred_watchers_share_one_round_with_full_history()

@@ -1,4 +1,3 @@
-using System.Reflection;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Client;
 using StreamHouse.Contracts;
@@ -8,6 +7,7 @@ using StreamHouse.Services.Security.Copying;
 using StreamHouse.Services.Security.Rights;
 using StreamHouse.Services.Security.Rules;
 using StreamHouse.Tests.Security;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Links;
 
@@ -206,19 +206,11 @@ public sealed class AclFollowerTests : IAsyncDisposable
 
     private Task<string?> FollowAsync(Func<Task<IReadOnlyList<SourceAcl>?>> read, AccessControl? server = null)
     {
-        IMirrors mirrors = DispatchProxy.Create<IMirrors, ScriptedMirrors>();
-        ((ScriptedMirrors)mirrors).Answer = method =>
-            method == nameof(IMirrors.DescribeAsync) ? Task.FromResult(new MirrorsInfo([], _mirrors, [], [])) : read();
+        IMirrors mirrors = Proxy.Of<IMirrors>((method, _) =>
+            method.Name == nameof(IMirrors.DescribeAsync) ? Task.FromResult(new MirrorsInfo([], _mirrors, [], [])) : read());
         return new AclFollower(mirrors, server ?? _access, NullLogger.Instance).FollowAsync("East", Ct);
     }
 
     private async Task ShouldHaveAsync(params string[] expected) =>
         AccessRules.Read((await _store.ReadAccessAsync(-1, takesChanges: false, Ct))!).Acls.All.ShouldBe(expected.Select(Parse), ignoreOrder: true);
-
-    public class ScriptedMirrors : DispatchProxy
-    {
-        public Func<string, object> Answer { get; set; } = null!;
-
-        protected override object Invoke(MethodInfo? targetMethod, object?[]? args) => Answer(targetMethod!.Name);
-    }
 }

@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using StreamHouse.Broker.Metadata;
@@ -6,6 +5,7 @@ using StreamHouse.Broker.Quorum.Replication;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Replication.Routing;
 using StreamHouse.Tests.Balancing;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Quorums;
 
@@ -26,8 +26,8 @@ public sealed class UnopenedPartitionsTests
     public async Task A_new_group_is_announced_although_a_later_survey_fails()
     {
         (int founded, int announced) = (0, 0);
-        IReplicaStore store = Stub.Of<IReplicaStore>(() => Task.FromResult(++founded > 0));
-        IPeerCalls peers = Stub.Of<IPeerCalls>(() => Task.FromResult(founded > 0 ? null : """{"Lags":[],"Logs":[]}"""u8.ToArray()));
+        IReplicaStore store = Proxy.Of<IReplicaStore>((_, _) => Task.FromResult(++founded > 0));
+        IPeerCalls peers = Proxy.Of<IPeerCalls>((_, _) => Task.FromResult(founded > 0 ? null : """{"Lags":[],"Logs":[]}"""u8.ToArray()));
         UnopenedPartitions unopened = new(store, new(null, peers, _ => []), () => Task.FromResult(++announced), NullLogger.Instance, null!);
 
         await unopened.TryRefoundAsync(new PaperFleet(3).Replicate([1, 8, 9], 0, 0).View, default);
@@ -39,8 +39,8 @@ public sealed class UnopenedPartitionsTests
     public async Task A_survivor_with_records_leaves_the_decision_to_an_operator()
     {
         int founded = 0;
-        IReplicaStore store = Stub.Of<IReplicaStore>(() => Task.FromResult(++founded > 0));
-        IPeerCalls peers = Stub.Of<IPeerCalls>(() => Task.FromResult("""{"Lags":[],"Logs":[{"EndOffset":5}]}"""u8.ToArray()));
+        IReplicaStore store = Proxy.Of<IReplicaStore>((_, _) => Task.FromResult(++founded > 0));
+        IPeerCalls peers = Proxy.Of<IPeerCalls>((_, _) => Task.FromResult("""{"Lags":[],"Logs":[{"EndOffset":5}]}"""u8.ToArray()));
         UnopenedPartitions unopened = new(store, new(null, peers, _ => []), () => Task.CompletedTask, NullLogger.Instance, new());
 
         (await unopened.TryRefoundAsync(new PaperFleet(3).Replicate([1, 8, 9], 0, 0).View, default)).ShouldBeTrue();
@@ -52,8 +52,8 @@ public sealed class UnopenedPartitionsTests
     public async Task Repaired_metadata_leaves_the_decision_to_an_operator_although_no_survivor_has_records()
     {
         int founded = 0;
-        IReplicaStore store = Stub.Of<IReplicaStore>(() => Task.FromResult(++founded > 0));
-        IPeerCalls peers = Stub.Of<IPeerCalls>(() => Task.FromResult("""{"Lags":[],"Logs":[]}"""u8.ToArray()));
+        IReplicaStore store = Proxy.Of<IReplicaStore>((_, _) => Task.FromResult(++founded > 0));
+        IPeerCalls peers = Proxy.Of<IPeerCalls>((_, _) => Task.FromResult("""{"Lags":[],"Logs":[]}"""u8.ToArray()));
         UnopenedPartitions unopened = new(store, new(null, peers, _ => []), () => Task.CompletedTask, NullLogger.Instance, new());
         PaperFleet fleet = new PaperFleet(3).Replicate([1, 8, 9], 0);
         fleet.Rows[0] = fleet.Rows[0] with { Verdicts = [] };
@@ -61,20 +61,5 @@ public sealed class UnopenedPartitionsTests
         (await unopened.TryRefoundAsync(fleet.View, default)).ShouldBeTrue();
 
         founded.ShouldBe(0);
-    }
-
-#pragma warning disable CA1852 // The proxy derives from it.
-    internal class Stub : DispatchProxy
-    {
-        private Func<object> _answer = null!;
-
-        public static T Of<T>(Func<object> answer)
-        {
-            T proxy = Create<T, Stub>();
-            ((Stub)(object)proxy!)._answer = answer;
-            return proxy;
-        }
-
-        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => _answer();
     }
 }

@@ -9,29 +9,35 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using StreamHouse.Contracts;
+using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Grpc;
 using StreamHouse.FrontEnds.Grpc.Health;
 using StreamHouse.Rpc.Errors;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Rpc.Wire;
 using StreamHouse.Services.Listening;
-using StreamHouse.Tests.Http;
+using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Support;
 using Status = Grpc.Health.V1.HealthCheckResponse.Types.ServingStatus;
 
 namespace StreamHouse.Tests.Rpc;
 
 /// <summary>What all gRPC services of the server have in common: health, reflection, errors, limits and the end of streams.</summary>
-public sealed class GrpcApiTests
+public sealed class GrpcApiTests : IAsyncLifetime
 {
-    private readonly MemoryBroker _broker = new();
+    private EngineRig _engine = null!;
+
+    private IBroker Broker => _engine.Faults.Broker;
+
+    public async ValueTask InitializeAsync() => _engine = await EngineRig.StartAsync();
+
+    public ValueTask DisposeAsync() => _engine.DisposeAsync();
 
     [Fact]
     public async Task Health_is_told_for_every_service_and_watchers_hear_of_the_stop()
     {
-        await using GrpcTestServer server = await GrpcTestServer.StartAsync(_broker);
+        await using GrpcTestServer server = await GrpcTestServer.StartAsync(Broker);
         Health.HealthClient health = new(server.Channel);
         using AsyncServerStreamingCall<HealthCheckResponse> watch =
             health.Watch(new HealthCheckRequest { Service = "streamhouse.v1.ProducerService" }, cancellationToken: Ct);
@@ -67,7 +73,7 @@ public sealed class GrpcApiTests
     [Fact]
     public async Task Reflection_lists_and_describes_all_services()
     {
-        await using GrpcTestServer server = await GrpcTestServer.StartAsync(_broker);
+        await using GrpcTestServer server = await GrpcTestServer.StartAsync(Broker);
         using AsyncDuplexStreamingCall<ServerReflectionRequest, ServerReflectionResponse> call =
             new ServerReflection.ServerReflectionClient(server.Channel).ServerReflectionInfo(cancellationToken: Ct);
 
@@ -92,7 +98,7 @@ public sealed class GrpcApiTests
     [Fact]
     public async Task Errors_of_the_broker_arrive_with_status_message_and_detail()
     {
-        await using GrpcTestServer server = await GrpcTestServer.StartAsync(_broker);
+        await using GrpcTestServer server = await GrpcTestServer.StartAsync(Broker);
 
         RpcException failure = await Should.ThrowAsync<RpcException>(
             new AdminService.AdminServiceClient(server.Channel)
@@ -106,9 +112,9 @@ public sealed class GrpcApiTests
     public async Task Unexpected_errors_are_logged_once_and_their_text_stays_here()
     {
         using LogLines log = new() { LevelMin = LogLevel.Error };
-        await using GrpcTestServer server = await GrpcTestServer.StartAsync(_broker, logs: log);
+        await using GrpcTestServer server = await GrpcTestServer.StartAsync(Broker, logs: log);
+        _engine.Faults.Admin = Proxy.Of<IClusterAdmin>((_, _) => throw new NotSupportedException());
 
-        // The test's broker does not implement this method.
         RpcException failure = await Should.ThrowAsync<RpcException>(
             new ClusterService.ClusterServiceClient(server.Channel).DescribeAsync(new DescribeClusterRequest(), cancellationToken: Ct).ResponseAsync);
 
@@ -120,9 +126,9 @@ public sealed class GrpcApiTests
     [Fact]
     public async Task Replies_that_are_ready_together_are_sent_together()
     {
-        await CreateTopicAsync();
+        await _engine.CreateTopicAsync();
         int flushes = 0;
-        await using GrpcTestServer server = await GrpcTestServer.StartAsync(_broker, configure: app => app.Use((context, next) =>
+        await using GrpcTestServer server = await GrpcTestServer.StartAsync(Broker, configure: app => app.Use((context, next) =>
         {
             IHttpResponseBodyFeature body = context.Features.Get<IHttpResponseBodyFeature>()!;
             context.Features.Set<IHttpResponseBodyFeature>(new CountingBody(body, () => Interlocked.Increment(ref flushes)));
@@ -131,7 +137,7 @@ public sealed class GrpcApiTests
         using AsyncDuplexStreamingCall<ProduceStreamRequest, ProduceStreamResponse> call = ProduceStream(server);
         TaskCompletionSource<AppendResult> synced = new();
         int appends = 0;
-        _broker.OnAppend = () =>
+        _engine.Faults.OnAppend = _ =>
         {
             Interlocked.Increment(ref appends);
             return synced.Task;
@@ -158,8 +164,10 @@ public sealed class GrpcApiTests
     [Fact]
     public async Task Buffers_are_released_once_whatever_becomes_of_a_request()
     {
-        await CreateTopicAsync();
-        await using GrpcTestServer server = await GrpcTestServer.StartAsync(_broker, new GrpcOptions { RequestMessageBytesMax = 100_000 });
+        await _engine.CreateTopicAsync();
+        await using GrpcTestServer server = await GrpcTestServer.StartAsync(Broker, new GrpcOptions { RequestMessageBytesMax = 100_000 });
+        // The engine gets copies, because it would keep the buffers of the batches that it accepts.
+        _engine.Faults.OnAppend = request => _engine.Broker.AppendBatch(request.Partition, request.Batch.Span.ToArray(), request.Acks);
         byte[] damaged = Batch();
         damaged[^1] ^= 1;
 
@@ -195,13 +203,13 @@ public sealed class GrpcApiTests
         }
 
         await server.StopAsync(); // Otherwise a late request could rent a buffer after the wait.
-        await Eventually.TrueAsync(() => _broker.Buffers.Bytes == 0);
+        await Eventually.TrueAsync(() => Broker.Buffers.Bytes == 0);
     }
 
     [Fact]
     public async Task Buffer_is_released_if_the_stream_is_reset_while_its_request_is_decoded()
     {
-        await using GrpcTestServer server = await GrpcTestServer.StartAsync(_broker, configure: app => app.Use((context, next) =>
+        await using GrpcTestServer server = await GrpcTestServer.StartAsync(Broker, configure: app => app.Use((context, next) =>
         {
             context.Features.Set<IRequestBodyPipeFeature>(new ResetBody(context.Request.BodyReader));
             return next(context);
@@ -211,27 +219,28 @@ public sealed class GrpcApiTests
         _ = call.RequestStream.WriteAsync(RequestOf(1, Batch()), Ct);
 
         await Should.ThrowAsync<RpcException>(call.ResponseStream.MoveNext(Ct));
-        _broker.Buffers.Bytes.ShouldBe(0);
+        Broker.Buffers.Bytes.ShouldBe(0);
     }
 
     [Fact]
     public async Task Request_may_be_larger_than_a_web_page_may_upload()
     {
-        await CreateTopicAsync();
-        await using GrpcTestServer server = await GrpcTestServer.StartAsync(_broker);
+        await _engine.CreateTopicAsync();
+        await using GrpcTestServer server = await GrpcTestServer.StartAsync(Broker);
         ProduceRequest request = new() { Topic = "t", Batch = ByteString.CopyFrom(new byte[32_000_000]) };
 
         RpcException refused = await Should.ThrowAsync<RpcException>(
             new ProducerService.ProducerServiceClient(server.Channel).ProduceAsync(request, cancellationToken: Ct).ResponseAsync);
 
-        refused.Detail().ShouldNotBeNull(refused.Message).Code.ShouldBe(ErrorCode.CorruptBatch);
+        refused.Detail().ShouldNotBeNull(refused.Message).Code.ShouldBe(ErrorCode.BatchTooLarge);
+        refused.Message.ShouldContain("max.message.bytes");
     }
 
     [Full]
     [Fact]
     public async Task Request_that_would_decode_to_millions_of_objects_is_refused()
     {
-        await using GrpcTestServer server = await GrpcTestServer.StartAsync(_broker);
+        await using GrpcTestServer server = await GrpcTestServer.StartAsync(Broker);
         ProduceRequest request = new() { Topic = "t", Records = new RecordList() };
         request.Records.Records.Add(new StreamHouse.Rpc.V1.Record());
         request.Records.Records[0].Headers.AddRange(Enumerable.Repeat(new Header(), 1_000_000));
@@ -252,14 +261,14 @@ public sealed class GrpcApiTests
         {
             (await Should.ThrowAsync<RpcException>(call)).StatusCode.ShouldBe(StatusCode.ResourceExhausted);
         }
-        _broker.Buffers.Bytes.ShouldBe(0);
+        Broker.Buffers.Bytes.ShouldBe(0);
     }
 
     [Fact]
     public async Task Compressed_request_cannot_exceed_the_limit()
     {
-        await CreateTopicAsync();
-        await using GrpcTestServer server = await GrpcTestServer.StartAsync(_broker, new GrpcOptions { RequestMessageBytesMax = 64 * 1024 });
+        await _engine.CreateTopicAsync();
+        await using GrpcTestServer server = await GrpcTestServer.StartAsync(Broker, new GrpcOptions { RequestMessageBytesMax = 64 * 1024 });
         ProduceRequest request = new() { Topic = "t", Batch = ByteString.CopyFrom(new byte[1_000_000]) };
 
         RpcException refused = await Should.ThrowAsync<RpcException>(new ProducerService.ProducerServiceClient(server.Channel)
@@ -273,7 +282,7 @@ public sealed class GrpcApiTests
     {
         using LogLines log = new() { LevelMin = LogLevel.Error };
         await using GrpcTestServer server = await GrpcTestServer.StartAsync(
-            _broker, logs: log, register: static services => services.AddSingleton(new ServerIdentity("/folder/that/is/gone")));
+            Broker, logs: log, register: static services => services.AddSingleton(new ServerIdentity("/folder/that/is/gone")));
 
         RpcException failure = await Should.ThrowAsync<RpcException>(
             new AdminService.AdminServiceClient(server.Channel).GetStatusAsync(new GetStatusRequest(), cancellationToken: Ct).ResponseAsync);
@@ -281,8 +290,6 @@ public sealed class GrpcApiTests
         failure.StatusCode.ShouldBe(StatusCode.Internal);
         log.All.ShouldHaveSingleItem().ShouldContain("/streamhouse.v1.AdminService/GetStatus");
     }
-
-    private Task<TopicDescription> CreateTopicAsync() => _broker.CreateAsync("t", 1, null, TopicConfig.Default, Ct);
 
     private static AsyncDuplexStreamingCall<ProduceStreamRequest, ProduceStreamResponse> ProduceStream(GrpcTestServer server) =>
         new ProducerService.ProducerServiceClient(server.Channel).ProduceStream(cancellationToken: Ct);

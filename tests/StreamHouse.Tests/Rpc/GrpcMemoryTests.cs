@@ -9,8 +9,8 @@ using StreamHouse.FrontEnds.Grpc;
 using StreamHouse.FrontEnds.Grpc.Limits;
 using StreamHouse.Rpc.Errors;
 using StreamHouse.Rpc.V1;
+using StreamHouse.Tests.Engine;
 using StreamHouse.Tests.Groups;
-using StreamHouse.Tests.Http;
 using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Rpc;
@@ -24,7 +24,8 @@ public sealed class GrpcMemoryTests
     public async Task Incomplete_requests_cost_only_their_own_connection(int calls, int sentBytes)
     {
         using LogLines log = new();
-        await using GrpcTestServer server = await GrpcTestServer.StartAsync(new MemoryBroker(), new GrpcOptions { BuffersBytesMax = 1 << 20 }, log);
+        await using EngineRig engine = await EngineRig.StartAsync();
+        await using GrpcTestServer server = await GrpcTestServer.StartAsync(engine.Broker, new GrpcOptions { BuffersBytesMax = 1 << 20 }, log);
         ConnectionBuffers buffers = server.Services.GetRequiredService<ConnectionBuffers>();
         Health.HealthClient health = new(server.Channel);
         await health.CheckAsync(new HealthCheckRequest(), cancellationToken: Ct);
@@ -49,7 +50,8 @@ public sealed class GrpcMemoryTests
     [Fact]
     public async Task Requests_that_are_answered_give_their_memory_back()
     {
-        await using GrpcTestServer server = await GrpcTestServer.StartAsync(new MemoryBroker(), new GrpcOptions { BuffersBytesMax = 1 << 20 });
+        await using EngineRig engine = await EngineRig.StartAsync();
+        await using GrpcTestServer server = await GrpcTestServer.StartAsync(engine.Broker, new GrpcOptions { BuffersBytesMax = 1 << 20 });
         ProduceRequest request = new() { Topic = "unknown", Batch = ByteString.CopyFrom(new byte[100_000]) };
 
         for (int i = 0; i < 150; i++)

@@ -1,16 +1,11 @@
 using StreamHouse.Client;
 using StreamHouse.Contracts;
-using StreamHouse.Contracts.Buffers;
-using StreamHouse.Contracts.Cluster;
 using StreamHouse.Contracts.Elasticity;
-using StreamHouse.Contracts.Groups;
-using StreamHouse.Contracts.Partitions;
-using StreamHouse.Contracts.Topics;
-using StreamHouse.Contracts.Transactions;
 using StreamHouse.Records.Partitioning;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Rights;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Security;
 
@@ -26,7 +21,7 @@ public sealed class HiddenLoadsTests
         await rig.SetAclsAsync(
             SecuredRig.Allow("alice", AclOperation.Describe, ResourceType.Cluster),
             SecuredRig.Allow("alice", AclOperation.Describe, ResourceType.Topic, "open"));
-        ScriptedLoads broker = new(rig.Engine.Broker);
+        IBroker broker = Scripted(rig.Engine.Broker);
         (CheckedLoads alice, CheckedLoads admin) = (new(broker, rig.CallerOf("alice")), new(broker, rig.CallerOf("admin")));
 
         (await alice.DescribeAsync(null, onlyHot: false, Ct)).Partitions.ShouldHaveSingleItem().Partition.Topic.ShouldBe("open");
@@ -63,7 +58,7 @@ public sealed class HiddenLoadsTests
     {
         await using SecuredRig rig = await SecuredRig.StartAsync();
 
-        (await new CheckedSplits(new ScriptedLoads(rig.Engine.Broker), rig.CallerOf("admin")).ListWaitingAsync("g", Ct)).ShouldBeEmpty();
+        (await new CheckedSplits(Scripted(rig.Engine.Broker), rig.CallerOf("admin")).ListWaitingAsync("g", Ct)).ShouldBeEmpty();
     }
 
     [Fact]
@@ -75,36 +70,16 @@ public sealed class HiddenLoadsTests
         static string[] Numbered<T>() where T : struct, Enum => [.. Enum.GetValues<T>().Select(value => $"{value:D} {value}")];
     }
 
-    private sealed class ScriptedLoads(IBroker real) : IBroker, ILoads, ISplits
+    private static IBroker Scripted(IBroker real) => Proxy.Over(real, (method, _) => method switch
     {
-        public ITopicCatalog Topics => real.Topics;
+        $"get_{nameof(IBroker.Loads)}" => new ScriptedLoads(),
+        $"get_{nameof(IBroker.Splits)}" => Proxy.Over(real.Splits, (name, _) =>
+            name == nameof(ISplits.ListWaitingAsync) ? throw new BrokerException(BrokerErrorCode.NotLeader, "The parent has no leader.") : null),
+        _ => null,
+    });
 
-        public ITopicAdmin TopicAdmin => real.TopicAdmin;
-
-        public IPartitions Partitions => real.Partitions;
-
-        public IGroupCoordinator Groups => real.Groups;
-
-        public ITransactionCoordinator Transactions => real.Transactions;
-
-        public ICluster Cluster => real.Cluster;
-
-        public IServerInfo Server => real.Server;
-
-        public BufferPool Buffers => real.Buffers;
-
-        public ILoads Loads => this;
-
-        public ISplits Splits => this;
-
-        public Task<SplitPlan> SplitOnceAsync(TopicDescription topic, CancellationToken ct) => real.Splits!.SplitOnceAsync(topic, ct);
-
-        public Task<SplitPlan> SplitAsync(TopicId topic, KeyHash? partitioner, bool dryRun, CancellationToken ct) =>
-            real.Splits!.SplitAsync(topic, partitioner, dryRun, ct);
-
-        public Task<IReadOnlyList<WaitingPartitionInfo>> ListWaitingAsync(string group, CancellationToken ct) =>
-            throw new BrokerException(BrokerErrorCode.NotLeader, "The parent has no leader.");
-
+    private sealed class ScriptedLoads : ILoads
+    {
         public Task<LoadsInfo> DescribeAsync(CancellationToken ct) => Task.FromResult(
             new LoadsInfo(5, [], [new(new("secret", 0), "a", 9, DateTimeOffset.UnixEpoch, 1), new(new("open", 0), "a", 1, null, null)]));
 

@@ -1,8 +1,8 @@
-using System.Reflection;
 using StreamHouse.Broker.Metadata;
 using StreamHouse.Broker.Segments;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
+using StreamHouse.Tests.Support;
 
 namespace StreamHouse.Tests.Segments;
 
@@ -55,19 +55,9 @@ public sealed class ManifestCacheTests
 
     private static ManifestCache CacheOver(Func<TopicPartition, Task<IReadOnlyList<SegmentRow>>> list)
     {
-        IManifestStore store = DispatchProxy.Create<IManifestStore, ListingStore>();
-        ((ListingStore)store).List = list;
+        IManifestStore store = Proxy.Of<IManifestStore>((_, args) => list((TopicPartition)args[0]!));
         return new ManifestCache(store, new ManifestCacheOptions(), TimeProvider.System, _ => null);
     }
 
     private static SegmentRow Slice(TopicPartition partition, long end) => new(partition, 0, end, 1, Guid.Empty, "key", 100, 0, 100, 0, end, default);
-
-    // Not sealed, because the proxy derives from it.
-#pragma warning disable CA1852
-    private class ListingStore : DispatchProxy
-    {
-        public Func<TopicPartition, Task<IReadOnlyList<SegmentRow>>> List { get; set; } = null!;
-
-        protected override object Invoke(MethodInfo? targetMethod, object?[]? args) => List((TopicPartition)args![0]!);
-    }
 }

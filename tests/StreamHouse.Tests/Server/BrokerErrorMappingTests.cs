@@ -4,7 +4,7 @@ using StreamHouse.Contracts;
 using StreamHouse.FrontEnds.Grpc.Errors;
 using StreamHouse.Rpc.Errors;
 using StreamHouse.Rpc.V1;
-using StreamHouse.Tests.Http;
+using StreamHouse.Tests.Engine;
 
 namespace StreamHouse.Tests.Server;
 
@@ -57,10 +57,11 @@ public sealed class BrokerErrorMappingTests
     public void Status_is_what_the_protocol_promises(BrokerErrorCode code, StatusCode status) => BrokerErrors.StatusOf(code).ShouldBe(status);
 
     [Fact]
-    public void Detail_distinguishes_an_unknown_topic_from_another_leader()
+    public async Task Detail_distinguishes_an_unknown_topic_from_another_leader()
     {
-        RpcException unknown = BrokerErrors.Map(new MemoryBroker(), new BrokerException(BrokerErrorCode.UnknownTopic, "no topic"));
-        RpcException elsewhere = BrokerErrors.Map(new MemoryBroker(), new BrokerException(BrokerErrorCode.NotLeader, "led elsewhere"));
+        await using EngineRig engine = await EngineRig.StartAsync();
+        RpcException unknown = BrokerErrors.Map(engine.Broker, new BrokerException(BrokerErrorCode.UnknownTopic, "no topic"));
+        RpcException elsewhere = BrokerErrors.Map(engine.Broker, new BrokerException(BrokerErrorCode.NotLeader, "led elsewhere"));
 
         elsewhere.StatusCode.ShouldBe(unknown.StatusCode);
         unknown.Detail()!.Code.ShouldBe(ErrorCode.UnknownTopic);
@@ -73,11 +74,12 @@ public sealed class BrokerErrorMappingTests
         Should.Throw<ArgumentOutOfRangeException>(() => BrokerErrors.StatusOf((BrokerErrorCode)999));
 
     [Fact]
-    public void Texts_that_quote_long_input_are_cut_without_splitting_a_character()
+    public async Task Texts_that_quote_long_input_are_cut_without_splitting_a_character()
     {
+        await using EngineRig engine = await EngineRig.StartAsync();
         string emojis = string.Concat(Enumerable.Repeat("\U0001F600", 5000));
 
-        ErrorDetail detail = BrokerErrors.Detail(new MemoryBroker(), BrokerErrorCode.InvalidTopic, "x" + emojis, emojis, 0);
+        ErrorDetail detail = BrokerErrors.Detail(engine.Broker, BrokerErrorCode.InvalidTopic, "x" + emojis, emojis, 0);
 
         detail.Message.ShouldBe("x" + emojis[..498] + "…");
         detail.ToByteArray().Length.ShouldBeLessThan(3000);
