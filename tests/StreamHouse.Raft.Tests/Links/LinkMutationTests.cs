@@ -15,8 +15,10 @@ public sealed class LinkMutationTests
         """
         global using System; global using System.Collections.Generic; global using System.IO; global using System.Linq;
         global using System.Threading; global using System.Threading.Tasks; global using Shouldly; global using Xunit;
+        global using StreamHouse.SharedTesting;
         public static class Mutant { public static volatile int Active; }
         public sealed class FullAttribute : Attribute;
+        public static class Tier { public static void RequireFull(string reason) { } }
         """;
 
     /// <summary>The test that must fail, the file, and the code with its replacement. See <see cref="Mutation"/>.</summary>
@@ -74,6 +76,7 @@ public sealed class LinkMutationTests
     {
         var sources = ((string[])["src/StreamHouse.Raft.Hosting/Links", "tests/StreamHouse.Raft.Tests/Links"])
             .SelectMany(folder => Directory.GetFiles(Repository.PathOf(folder), "*.cs"))
+            .Concat([Repository.PathOf("tests/Shared/TcpProxy.cs"), Repository.PathOf("tests/Shared/RealTime.cs")])
             .ToDictionary(file => Path.GetFileNameWithoutExtension(file), File.ReadAllText);
         sources[nameof(LinkMutationTests)] = Preamble;
         foreach ((int index, (_, string file, string code, string replacement)) in Breaks.Index())

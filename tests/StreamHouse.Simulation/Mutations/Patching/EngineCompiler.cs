@@ -20,6 +20,8 @@ internal static class EngineCompiler
 
     private static readonly Assembly[] Libraries = [typeof(IBroker).Assembly, typeof(RecordBatchView).Assembly, typeof(ILogger).Assembly];
 
+    private static readonly string[] Projects = ["StreamHouse.Client.dll", "StreamHouse.PlainText.dll", "StreamHouse.Threads.dll"];
+
     private static readonly string[] StorePackages =
         ["AWSSDK.", "Azure.", "Microsoft.Data.", "Microsoft.Identity.", "Npgsql", "Polly.", "SQLitePCLRaw.", "System."];
 
@@ -31,7 +33,7 @@ internal static class EngineCompiler
     public static byte[][] Compile(IEnumerable<Patch> patches)
     {
         SortedDictionary<string, string> sources = PatchedSources.Read(patches);
-        string[] shared = [.. Libraries.Select(library => library.Location), Path.Combine(AppContext.BaseDirectory, "StreamHouse.PlainText.dll")];
+        string[] shared = [.. Libraries.Select(library => library.Location), .. Projects.Select(name => Path.Combine(AppContext.BaseDirectory, name))];
         string engine = Compile(PatchedSources.Projects[0], sources, ReadResource("Mutant.cs"), shared);
         string[] packages = [engine, .. shared, .. StorePackages.SelectMany(name => Directory.GetFiles(AppContext.BaseDirectory, $"{name}*dll").Order())];
         string stores = Compile(PatchedSources.Projects[1], sources, $"{Usings} {VisibleTo("Simulation")} {VisibleTo("Replication")}", packages);
