@@ -68,7 +68,9 @@ internal sealed class NodesFromCopies : Scenario
         (SimMachine copied, SimMachine stale, SimMachine whole) = (machines[0], machines[1], machines[2]);
         Action restore = Snapshot(copied);
         cluster.Wires.Isolate(stale, TimeSpan.FromMinutes(1));
-        copied.Process.Start(() => copied.Node!.Metadata.Store.NumberAgentAsync("new", CancellationToken.None));
+
+        // This write changes no polled row, so the leader sends no news.
+        copied.Process.Start(() => copied.Node!.Metadata.Store.AllocateProducerIdsAsync(1, CancellationToken.None));
         await run.Kernel.DelayAsync(TimeSpan.FromMilliseconds(40));
         restore();
         cluster.Wires.Heal();
