@@ -6,7 +6,7 @@ using StreamHouse.Client.Administration;
 
 namespace StreamHouse.FrontEnds.Http;
 
-/// <summary>Reads and writes the API's documents, among them the client's records. Quotes and letters are not escaped, because people read them.</summary>
+/// <summary>Reads and writes the API's documents. Quotes and letters are not escaped, because people read them.</summary>
 internal static class ApiJson
 {
     public static JsonSerializerOptions Options { get; } = CreateOptions();

@@ -78,10 +78,10 @@ public sealed class PeerCalls(string folder)
     public IEnumerable<string> Read()
     {
         JsonSerializerOptions cluster = ValueOf<JsonSerializerOptions>("ClusterJson", "Lenient");
-        JsonSerializerOptions witness = ValueOf<JsonSerializerOptions>("WitnessCodec", "Options");
+        JsonSerializerOptions peers = ValueOf<JsonSerializerOptions>("PeerJson", "Options");
         JsonSerializerOptions survey = ValueOf<JsonSerializerContext>("ReplicaSurvey+Json", "Default").Options;
         cluster.MakeReadOnly();
-        witness.MakeReadOnly(populateMissingResolver: true);
+        peers.MakeReadOnly(populateMissingResolver: true);
         IDictionary callable = ValueOf<IDictionary>("MetadataMethod", "ByName");
         return
         [
@@ -89,8 +89,8 @@ public sealed class PeerCalls(string folder)
                 .SelectMany(method => OfMethod(method, cluster)),
             .. Find("CallNames").GetFields().SelectMany(name => OfNodeCall((string)name.GetValue(null)!, cluster)),
             .. OfCall("node failure", null, Find("CallFailure"), cluster),
-            .. ValueOf<IDictionary>("GroupCallCodec", "Kinds").Keys.Cast<string>().SelectMany(OfGroupCall),
-            .. OfCall("witness", Find("WitnessQuestion"), Find("WitnessAnswer"), witness),
+            .. ValueOf<IDictionary>("GroupCallCodec", "Kinds").Keys.Cast<string>().SelectMany(kind => OfGroupCall(kind, peers)),
+            .. OfCall("witness", Find("WitnessQuestion"), Find("WitnessAnswer"), peers),
             .. OfCall("replicas", Find("SurveyQuestion"), Find("SurveyAnswer"), survey),
             .. Enums.Select(Find).SelectMany(JsonShape.ValuesOf),
             .. Constants.Select(constant => $"constant {constant.Type}.{constant.Member} = {ValueOf<object>(constant.Type, constant.Member)}"),
@@ -109,10 +109,10 @@ public sealed class PeerCalls(string folder)
             ? OfCall($"node {name}", call.Head is null ? null : Find(call.Head), call.Reply is null ? null : Find(call.Reply), options)
             : throw new InvalidOperationException($"The call '{name}' is new. Add its types to {nameof(PeerCalls)} in eng/release-guard.");
 
-    private IEnumerable<string> OfGroupCall(string kind)
+    private IEnumerable<string> OfGroupCall(string kind, JsonSerializerOptions options)
     {
         Type call = Find(kind);
-        return OfCall($"group {kind}", call, call.BaseType!.GenericTypeArguments[0], JsonSerializerOptions.Default);
+        return OfCall($"group {kind}", call, call.BaseType!.GenericTypeArguments[0], options);
     }
 
     private Type Find(string name) =>

@@ -101,7 +101,8 @@ internal sealed class ClusterAdmin(
     // Leaves out the partitions of hidden topics, which are the shards of consumer groups.
     private static IEnumerable<Lease> Visible(ClusterView view) => view.Leases.Where(l => !view.Topics[l.Partition.Topic].IsHidden);
 
-    private static Client.TopicPartition NameOf(ClusterView view, Lease lease) => new(view.Topics[lease.Partition.Topic].Name, lease.Partition.Partition);
+    private static Client.TopicPartition NameOf(ClusterView view, Lease lease) =>
+        new(view.Topics[lease.Partition.Topic].Name, lease.Partition.Partition);
 
     // Without the metadata, this process cannot see changes of the others. Watchers see the outage as a fault of this process.
     private async Task<ClusterReport> DescribeForWatchersAsync()

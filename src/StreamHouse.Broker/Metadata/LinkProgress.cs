@@ -10,7 +10,7 @@ public sealed record LinkProgress(
 /// <summary>How a partition follows a link.</summary>
 /// <param name="Lease">The reporter's lease.</param>
 /// <param name="Link">The link.</param>
-/// <param name="State">The state. A later leader keeps <see cref="Client.MirroringState.Behind"/> and <see cref="Client.MirroringState.Diverged"/>.</param>
+/// <param name="State">The state. A later leader keeps <c>Behind</c> and <c>Diverged</c>.</param>
 /// <param name="Offset">See <see cref="Client.MirrorPartitionInfo.Offset"/>.</param>
 /// <param name="SourceOffset">See <see cref="Client.MirrorPartitionInfo.SourceOffset"/>.</param>
 /// <param name="CompleteAt">When the partition last had everything.</param>

@@ -40,7 +40,8 @@ internal sealed class LocalServer(
     public LagSamples ReadLagHistory(string group, IReadOnlyList<TopicPartition> partitions, Predicate<TopicId> counts) =>
         history.Read(group, partitions, counts);
 
-    public Task<Client.CostInfo> MeasureCostAsync(int hours, CancellationToken ct) => StorageFaults.TranslateAsync(() => cost.MeasureAsync(hours, ct));
+    public Task<Client.CostInfo> MeasureCostAsync(int hours, CancellationToken ct) =>
+        StorageFaults.TranslateAsync(() => cost.MeasureAsync(hours, ct));
 
     public Task<BrokerUsage> MeasureUsageAsync(CancellationToken ct) => StorageFaults.TranslateAsync(async () =>
     {

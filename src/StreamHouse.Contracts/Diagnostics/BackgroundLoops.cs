@@ -82,7 +82,7 @@ public sealed class BackgroundLoops(Action<BackgroundLoop> count, TimeProvider c
             ct);
     }
 
-    /// <summary>Repeats a read of the rules or the schemas behind a <see cref="PollGate"/>. The health checks report failures of the metadata.</summary>
+    /// <summary>Repeats a read of the rules or the schemas behind a <see cref="PollGate"/>. The health checks report its failures.</summary>
     /// <remarks>While <paramref name="mustRead"/> says so, no read is left out.</remarks>
     /// <returns>A task that never fails.</returns>
     public Task PollAsync(BackgroundLoop loop, TimeSpan interval, Func<CancellationToken, Task> read, Func<bool> mustRead, CancellationToken ct)

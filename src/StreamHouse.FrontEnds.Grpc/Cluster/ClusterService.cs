@@ -121,7 +121,8 @@ internal sealed class ClusterService(IBroker broker, IHostApplicationLifetime li
 
     public override async Task<CheckNodesResponse> CheckNodes(CheckNodesRequest request, ServerCallContext context) => new()
     {
-        Nodes = { (await broker.Cluster.CheckNodesAsync(nodes, NullIfEmpty(request.Name), context.CancellationToken)).Select(AnswerMessages.ToMessage) },
+        Nodes = { (await broker.Cluster.CheckNodesAsync(nodes, NullIfEmpty(request.Name), context.CancellationToken))
+            .Select(AnswerMessages.ToMessage) },
     };
 
     public override async Task<JoinNodeResponse> JoinNode(JoinNodeRequest request, ServerCallContext context)

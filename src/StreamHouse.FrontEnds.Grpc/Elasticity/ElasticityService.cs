@@ -12,7 +12,8 @@ namespace StreamHouse.FrontEnds.Grpc.Elasticity;
 /// <summary>Serves <c>streamhouse.v1.ElasticityService</c>.</summary>
 internal sealed class ElasticityService(IBroker broker) : Rpc.V1.ElasticityService.ElasticityServiceBase
 {
-    public override async Task<DescribeLoadsResponse> DescribeLoads(DescribeLoadsRequest request, ServerCallContext context) => AnswerMessages.ToMessage(
+    public override async Task<DescribeLoadsResponse> DescribeLoads(DescribeLoadsRequest request, ServerCallContext context) =>
+        AnswerMessages.ToMessage(
         await For(context).Loads.DescribeAsync(request.HasTopic ? request.Topic : null, request.OnlyHot, context.CancellationToken));
 
     public override async Task<PlanBalanceResponse> PlanBalance(PlanBalanceRequest request, ServerCallContext context) =>

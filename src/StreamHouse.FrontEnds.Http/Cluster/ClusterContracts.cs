@@ -4,7 +4,8 @@ using StreamHouse.Services.Listening;
 namespace StreamHouse.FrontEnds.Http.Cluster;
 
 /// <summary>Response of <c>GET /v1/cluster</c>.</summary>
-internal sealed record ClusterDetails(Guid ClusterId, IReadOnlyList<AgentDetails> Agents, int Partitions, IReadOnlyList<Client.LeaderlessPartition> Leaderless);
+internal sealed record ClusterDetails(
+    Guid ClusterId, IReadOnlyList<AgentDetails> Agents, int Partitions, IReadOnlyList<Client.LeaderlessPartition> Leaderless);
 
 /// <summary>Response of <c>GET /v1/cluster/agents</c>.</summary>
 internal sealed record AgentList(IReadOnlyList<AgentDetails> Agents);

@@ -14,7 +14,8 @@ internal sealed record LaggingGroups(IReadOnlyList<GroupWithLag> Groups);
 internal sealed record GroupWithLag(string Group, string State, int Members, long Lag, LagSeries History);
 
 /// <summary>A group, the number of its members, and a page of them.</summary>
-internal sealed record MemberList(string Group, string State, string Protocol, int Generation, int Total, IReadOnlyList<Client.MemberSummary> Members);
+internal sealed record MemberList(
+    string Group, string State, string Protocol, int Generation, int Total, IReadOnlyList<Client.MemberSummary> Members);
 
 /// <summary>The lag and the members of consumer groups, a page at a time.</summary>
 internal static class LagEndpoints

@@ -7,7 +7,8 @@ namespace StreamHouse.FrontEnds.Http.Recovery;
 /// <param name="WindowMs">How long a checkpoint stays after the next one.</param>
 /// <param name="BackupAt">The time of the newest backup's checkpoint.</param>
 /// <param name="Problem">Why no checkpoints are written.</param>
-internal sealed record CheckpointList(IReadOnlyList<CheckpointInfo> Checkpoints, long WindowMs, DateTimeOffset? BackupAt = null, string? Problem = null);
+internal sealed record CheckpointList(
+    IReadOnlyList<CheckpointInfo> Checkpoints, long WindowMs, DateTimeOffset? BackupAt = null, string? Problem = null);
 
 /// <summary>The topics that can be undeleted, newest first.</summary>
 internal sealed record DeletedTopicList(IReadOnlyList<DeletedTopicEntry> Topics, long WindowMs);

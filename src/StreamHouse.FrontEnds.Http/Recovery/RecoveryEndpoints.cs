@@ -67,6 +67,7 @@ internal static class RecoveryEndpoints
         BranchResult made = await context.Changes().Recovery.BranchAsync(request, body.Groups, context.RequestAborted);
         return ApiJson.Answer(
             new BranchDetails(
-                !body.DryRun, made.Topic.Name, made.Topic.Partitions, made.Checkpoint, made.Records, made.LaterRecords, made.Groups, made.Incomplete), body.DryRun ? StatusCodes.Status200OK : StatusCodes.Status201Created);
+                !body.DryRun, made.Topic.Name, made.Topic.Partitions, made.Checkpoint, made.Records, made.LaterRecords, made.Groups, made.Incomplete),
+                body.DryRun ? StatusCodes.Status200OK : StatusCodes.Status201Created);
     }
 }

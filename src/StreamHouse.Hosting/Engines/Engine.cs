@@ -191,7 +191,11 @@ internal sealed class Engine : IAsyncDisposable
         tracer?.Topics = broker.Topics;
         undo.Add(broker.DisposeAsync);
         quorum?.OnStarted(broker);
-        loops = new(metrics.BackgroundLoopFailed, clock, logs.CreateLogger<BackgroundLoops>()) { Latch = broker.Latch, ReadChangeMark = readChangeMark };
+        loops = new(metrics.BackgroundLoopFailed, clock, logs.CreateLogger<BackgroundLoops>())
+        {
+            Latch = broker.Latch,
+            ReadChangeMark = readChangeMark,
+        };
         await registry.StartAsync(loops, ct);
         if (stores.Objects is IBucket bucket)
         {

@@ -70,7 +70,7 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
 
     public async Task<string?> ProbeAsync(ClusterNode server, ClusterNode? relay)
     {
-        AskWitnessRequest request = new() { Question = WitnessCodec.Encode(new WitnessQuestion(Abilities.None)) };
+        AskWitnessRequest request = new() { Question = PeerJson.Encode(new WitnessQuestion(Abilities.None)) };
         try
         {
             await ClientOf(server, relay).AskWitnessAsync(request, deadline: DateTime.UtcNow + WitnessTimeout);
@@ -125,12 +125,12 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
 
     public async Task<WitnessAnswer?> AskWitnessAsync(ClusterNode witness, WitnessQuestion question)
     {
-        AskWitnessRequest request = new() { Question = WitnessCodec.Encode(question) };
+        AskWitnessRequest request = new() { Question = PeerJson.Encode(question) };
         try
         {
             AskWitnessResponse response = await AskAsync(
                 witness, relay: null, c => c.AskWitnessAsync(request, deadline: DateTime.UtcNow + WitnessTimeout), CancellationToken.None);
-            return WitnessCodec.Decode<WitnessAnswer>(response.Answer);
+            return PeerJson.Decode<WitnessAnswer>(response.Answer);
         }
         catch (Exception e) when (e is BrokerException or MalformedMessageException)
         {
@@ -170,9 +170,9 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
 
     public async Task<SplitAnswer> AskSplitAsync(ClusterNode server, SplitCall call)
     {
-        AskGroupRequest request = new() { Kind = nameof(SplitCall), Call = GroupCallCodec.Encode(call) };
+        AskGroupRequest request = new() { Kind = nameof(SplitCall), Call = PeerJson.Encode(call) };
         AskGroupResponse response = await AskAsync(server, c => c.AskGroupAsync(request, deadline: DateTime.UtcNow + SplitTimeout));
-        return GroupCallCodec.Decode<SplitAnswer>(response.Answer);
+        return PeerJson.Decode<SplitAnswer>(response.Answer);
     }
 
     private async Task<T> AskInJsonAsync<T>(ClusterNode coordinator, object call, CancellationToken ct)
@@ -180,9 +180,9 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
         // No deadline: a join waits for the other members. The connection's pings find a dead server.
         AskGroupResponse response = await AskAsync(
             coordinator,
-            c => c.AskGroupAsync(new AskGroupRequest { Kind = call.GetType().Name, Call = GroupCallCodec.Encode(call) }, cancellationToken: ct),
+            c => c.AskGroupAsync(new AskGroupRequest { Kind = call.GetType().Name, Call = PeerJson.Encode(call) }, cancellationToken: ct),
             ct);
-        return GroupCallCodec.Decode<T>(response.Answer);
+        return PeerJson.Decode<T>(response.Answer);
     }
 
     public async Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(ClusterNode leader, TopicPartition partition, CancellationToken ct)

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Riok.Mapperly.Abstractions;
 using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Contracts;
@@ -12,7 +13,8 @@ using AppendRequest = StreamHouse.Rpc.Peer.V1.AppendRequest;
 namespace StreamHouse.Hosting.Peers;
 
 /// <summary>Converts between the engine's types and the messages between servers.</summary>
-internal static class PeerMessages
+[Mapper(RequiredMappingStrategy = RequiredMappingStrategy.Target, AllowNullPropertyAssignment = false)]
+internal static partial class PeerMessages
 {
     public static PartitionId Of(TopicPartition partition) => new()
     {
@@ -158,23 +160,7 @@ internal static class PeerMessages
             ]);
     }
 
-    public static ListProducersResponse.Types.Producer Of(ProducerEntry entry)
-    {
-        ListProducersResponse.Types.Producer producer = new() { ProducerId = entry.ProducerId, Epoch = entry.Epoch };
-        producer.Batches.AddRange(entry.Batches.Select(b => new ListProducersResponse.Types.Batch
-        {
-            FirstSequence = b.FirstSequence, LastSequence = b.LastSequence, BaseOffset = b.BaseOffset, TimestampMs = b.TimestampMs,
-        }));
-        if (entry.Marker is { } marker)
-        {
-            producer.Marker = new ListProducersResponse.Types.Marker { Number = marker.Number, Offset = marker.Offset, TimestampMs = marker.TimestampMs };
-        }
-        if (entry.OpenOffset is { } open)
-        {
-            producer.OpenOffset = open;
-        }
-        return producer;
-    }
+    public static partial ListProducersResponse.Types.Producer Of(ProducerEntry entry);
 
     public static ProducerEntry Of(ListProducersResponse.Types.Producer producer) => new(
         producer.ProducerId, (short)producer.Epoch,
@@ -184,21 +170,16 @@ internal static class PeerMessages
         OpenOffset = producer.HasOpenOffset ? producer.OpenOffset : null,
     };
 
-    public static ClaimRequest Of(PartitionClaim claim) => new()
-    {
-        TransactionalId = claim.TransactionalId, ProducerId = claim.ProducerId, ProducerEpoch = claim.ProducerEpoch, Partition = Of(claim.Partition),
-    };
+    public static partial ClaimRequest Of(PartitionClaim claim);
 
-    public static PartitionClaim Of(ClaimRequest request) =>
-        new(request.TransactionalId, request.ProducerId, (short)request.ProducerEpoch, Of(request.Partition));
+    public static partial PartitionClaim Of(ClaimRequest request);
 
     public static WriteMarkerRequest Of(TopicPartition partition, TransactionMarker marker) => new()
     {
         Partition = Of(partition), ProducerId = marker.ProducerId, ProducerEpoch = marker.ProducerEpoch, IsCommit = marker.IsCommit, Number = marker.Number,
     };
 
-    public static TransactionMarker Of(WriteMarkerRequest request) =>
-        new(request.ProducerId, (short)request.ProducerEpoch, request.IsCommit, request.Number);
+    public static partial TransactionMarker Of(WriteMarkerRequest request);
 
     private static ByteString Bytes(Guid id) => ByteString.CopyFrom(id.ToByteArray(bigEndian: true));
 }

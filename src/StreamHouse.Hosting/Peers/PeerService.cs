@@ -128,12 +128,12 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
         using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
         if (request.Kind == nameof(SplitCall))
         {
-            return new AskGroupResponse { Answer = GroupCallCodec.Encode(peer.AnswerSplit(GroupCallCodec.Decode<SplitCall>(request.Call))) };
+            return new AskGroupResponse { Answer = PeerJson.Encode(peer.AnswerSplit(PeerJson.Decode<SplitCall>(request.Call))) };
         }
         if (request.Kind == nameof(QueueCall))
         {
-            using QueueAnswer answer = await peer.AnswerQueueAsync(GroupCallCodec.Decode<QueueCall>(request.Call), end.Token);
-            return new AskGroupResponse { Answer = GroupCallCodec.Encode(answer) };
+            using QueueAnswer answer = await peer.AnswerQueueAsync(PeerJson.Decode<QueueCall>(request.Call), end.Token);
+            return new AskGroupResponse { Answer = PeerJson.Encode(answer) };
         }
         return new AskGroupResponse
         {
@@ -144,7 +144,7 @@ internal sealed class PeerService(PeerRequests peer, IBroker broker, IHostApplic
 
     private async Task<AskWitnessResponse> TestifyAsync(AskWitnessRequest request, ServerCallContext context) => new()
     {
-        Answer = WitnessCodec.Encode(await peer.TestifyAsync(WitnessCodec.Decode<WitnessQuestion>(request.Question), context.CancellationToken)),
+        Answer = PeerJson.Encode(await peer.TestifyAsync(PeerJson.Decode<WitnessQuestion>(request.Question), context.CancellationToken)),
     };
 
     private async Task<ReadTailsResponse> ReadTailsAsync(ReadTailsRequest request, ServerCallContext context) =>

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Riok.Mapperly.Abstractions;
 using StreamHouse.Broker.Remote;
 using StreamHouse.Contracts.Partitions;
 using StreamHouse.Rpc.Peer.V1;
@@ -6,19 +7,14 @@ using StreamHouse.Rpc.Peer.V1;
 namespace StreamHouse.Hosting.Peers;
 
 /// <summary>Converts the requests and responses of <see cref="ILeaderCalls"/> to their messages, and back.</summary>
-internal static class TailMessages
+[Mapper(RequiredMappingStrategy = RequiredMappingStrategy.Target, AllowNullPropertyAssignment = false)]
+[UseStaticMapper(typeof(PeerMessages))]
+internal static partial class TailMessages
 {
-    public static ReadTailsRequest Of(TailRequest request)
-    {
-        ReadTailsRequest message = new() { ReadCommitted = request.Isolation == IsolationLevel.ReadCommitted, Linearizable = request.IsLinearizable };
-        message.Partitions.AddRange(request.Partitions.Select(
-            static p => new ReadTailsRequest.Types.Wanted { Partition = PeerMessages.Of(p.Partition), Offset = p.Offset, MaxBytes = p.BytesMax }));
-        if (request.BytesMax is { } bytesMax)
-        {
-            message.MaxBytes = bytesMax;
-        }
-        return message;
-    }
+    [MapProperty("BytesMax", "MaxBytes")]
+    [MapProperty("Isolation", "ReadCommitted")]
+    [MapProperty("IsLinearizable", "Linearizable")]
+    public static partial ReadTailsRequest Of(TailRequest request);
 
     public static TailRequest Of(ReadTailsRequest message) => new(
         [.. message.Partitions.Select(static p => new FetchPartition(PeerMessages.Of(p.Partition), p.Offset, p.MaxBytes))],
@@ -30,20 +26,8 @@ internal static class TailMessages
 
     public static IReadOnlyList<TailAnswer> Of(ReadTailsResponse message) => [.. message.Tails.Select(Of)];
 
-    public static FindOffsetRequest Of(OffsetQuestion question)
-    {
-        FindOffsetRequest message = new()
-        {
-            Partition = PeerMessages.Of(question.Partition),
-            Argument = question.Argument,
-            Linearizable = question.IsLinearizable,
-        };
-        if (question.Query is { } query)
-        {
-            message.Query = (int)query;
-        }
-        return message;
-    }
+    [MapProperty("IsLinearizable", "Linearizable")]
+    public static partial FindOffsetRequest Of(OffsetQuestion question);
 
     public static OffsetQuestion Of(FindOffsetRequest message) =>
         new(PeerMessages.Of(message.Partition), message.HasQuery ? (OffsetQuery)message.Query : null, message.Argument, message.Linearizable);
@@ -74,6 +58,10 @@ internal static class TailMessages
         AbortedKnownFrom = tail.AbortedKnownFrom,
     };
 
-    private static ReadTailsResponse.Types.Aborted Of(AbortedTransaction aborted) =>
-        new() { ProducerId = aborted.ProducerId, FirstOffset = aborted.FirstOffset, LastOffset = aborted.LastOffset };
+    private static partial ReadTailsResponse.Types.Aborted Of(AbortedTransaction aborted);
+
+    [MapProperty("BytesMax", "MaxBytes")]
+    private static partial ReadTailsRequest.Types.Wanted Of(FetchPartition wanted);
+
+    private static bool IsCommitted(IsolationLevel isolation) => isolation == IsolationLevel.ReadCommitted;
 }

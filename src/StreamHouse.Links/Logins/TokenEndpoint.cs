@@ -46,7 +46,8 @@ internal static class TokenEndpoint
             // Only the standard's codes are shown, because any other text may repeat the secret.
             string? error = IsObject(response) ? response.TryGet("error") : null;
             bool isStandard = error is "invalid_request" or "invalid_client" or "invalid_scope" or "unauthorized_client" or "access_denied";
-            string code = isStandard ? $", {error}" : IsObject(response) ? "" : ", not the JSON of OAuth";
+            string shape = IsObject(response) ? "" : ", not the JSON of OAuth";
+            string code = isStandard ? $", {error}" : shape;
             return $"gave no token (status {(int)answer.StatusCode}{code}). Check the link's TokenUrl, User, password, TokenScope and TokenAudience.";
         }
         return response.Exception switch

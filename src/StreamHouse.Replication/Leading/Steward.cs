@@ -74,7 +74,8 @@ internal sealed class Steward(
     }
 
     private static TimeSpan ReadTimeUntilExpiry(SqlSession session) =>
-        session.Scalar($"SELECT min(expires_at) - {session.Dialect.Now} FROM sessions") is { } left ? TimeSpan.FromMilliseconds(left) : TimeSpan.MaxValue;
+        session.Scalar($"SELECT min(expires_at) - {session.Dialect.Now} FROM sessions") is { } left
+            ? TimeSpan.FromMilliseconds(left) : TimeSpan.MaxValue;
 
     private void WakeRepairAfterChange(IReadOnlyDictionary<int, NodeStatus> nodes)
     {

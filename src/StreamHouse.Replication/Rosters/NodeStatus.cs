@@ -36,7 +36,7 @@ internal sealed record ClusterNews(long Term, long Number, Roster? Roster, Nodes
     /// <summary>The time that the clocks of most live nodes have reached. Null while the leader hears too few, and from an older program.</summary>
     public DateTimeOffset? MajorityTime { get; init; }
 
-    /// <summary>Stays the same while the cluster, the rules and the schemas do. Null if the process must poll them, and from an older program.</summary>
+    /// <summary>Stays the same while the cluster, the rules and the schemas do. Null if the process must poll them, or is older.</summary>
     public long? Mark { get; init; }
 
     /// <summary>See <see cref="KeptEntries"/>. Null from an older program.</summary>

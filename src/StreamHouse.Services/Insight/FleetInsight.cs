@@ -124,7 +124,8 @@ internal sealed class FleetInsight
         try
         {
             CostInfo report = await _broker.Server.MeasureCostAsync(IServerInfo.CostHoursDefault, CancellationToken.None);
-            return _lastCost = new DailyCostInfo(report.Currency, Daily(m => m.Puts), Daily(m => m.Gets), Daily(m => m.Storage), Daily(m => m.CrossZone));
+            return _lastCost = new DailyCostInfo(
+                report.Currency, Daily(m => m.Puts), Daily(m => m.Gets), Daily(m => m.Storage), Daily(m => m.CrossZone));
 
             double Daily(Func<MonthlyCostInfo, double> part) => report.Topics.Sum(t => part(t.Monthly)) / DaysPerMonth;
         }

@@ -9,7 +9,8 @@ namespace StreamHouse.Services.Insight;
 /// <summary>The state and the last minutes of a fleet.</summary>
 /// <param name="ClusterVersion">Changes when a server, a topic or a lease changes.</param>
 internal sealed record Overview(
-    FleetHealth Health, ActivityPoint Now, IReadOnlyList<ServerOverview> Servers, IReadOnlyList<LaggingGroup> LaggingGroups, DailyCostInfo? CostPerDay,
+    FleetHealth Health, ActivityPoint Now, IReadOnlyList<ServerOverview> Servers, IReadOnlyList<LaggingGroup> LaggingGroups,
+    DailyCostInfo? CostPerDay,
     int Topics, int Partitions, int OfflinePartitions, int MovingPartitions, long ClusterVersion, IReadOnlyList<ActivityPoint> History);
 
 /// <summary>The traffic, the latency of appends and the lag of all groups at one time.</summary>

@@ -112,7 +112,8 @@ internal sealed class TopicBrowser(IBroker broker, TimeProvider clock, FleetInsi
         List<ObjectMapObject> objects =
         [
             .. lanes.SelectMany(lane => lane.Rows).GroupBy(row => row.Key)
-                .Select(rows => new ObjectMapObject(rows.Key, rows.First().ObjectBytes, rows.Max(row => row.CommittedAt))).OrderBy(o => o.CommittedAt),
+                .Select(rows => new ObjectMapObject(rows.Key, rows.First().ObjectBytes, rows.Max(row => row.CommittedAt)))
+                .OrderBy(o => o.CommittedAt),
         ];
         Dictionary<string, int> indexes = objects.Index().ToDictionary(o => o.Item.Key, o => o.Index);
         return new ObjectMapInfo(

@@ -131,7 +131,8 @@ internal sealed class CheckedMirrors(IBroker broker, Caller caller)
         : mirror with { Warnings = ["The mirror has warnings. A user who may alter the cluster sees them."] };
 
     // A pattern's problem can name any topic of the source.
-    private MirrorPatternInfo WithoutNames(MirrorPatternInfo pattern) => pattern.Problem is null || caller.IsSuper || caller.May(RightTo.ChangeMirrors)
+    private MirrorPatternInfo WithoutNames(MirrorPatternInfo pattern) =>
+        pattern.Problem is null || caller.IsSuper || caller.May(RightTo.ChangeMirrors)
         ? pattern
         : pattern with { Problem = "Some mirrors were not created. A user who may alter the cluster sees why." };
 }

@@ -37,7 +37,8 @@ internal static class BalanceSql
         static row => new StoredStep(
             row.Long(0),
             new BalanceStep(
-                (Client.BalanceStepKind)row.Int(1), new TopicPartition(new TopicId(row.Guid(2)), row.Int(3)), row.Text(4), row.Text(5), row.TextOrNull(6),
+                (Client.BalanceStepKind)row.Int(1), new TopicPartition(new TopicId(row.Guid(2)), row.Int(3)),
+                row.Text(4), row.Text(5), row.TextOrNull(6),
                 row.Long(7), row.Text(8))
             {
                 Refusal = row.TextOrNull(9),

@@ -17,7 +17,8 @@ internal static class LinkProgressSql
             Query(
                 """lease_epoch, link, state, "offset", source_offset, complete_at, reported_at, problem FROM link_reports""",
                 static row => new LinkReport(
-                    new HeldLease(Key(row), row.Long(2)), row.Text(3), Enum.Parse<Client.MirroringState>(row.Text(4)), row.Long(5), row.Long(6), Time(row, 7),
+                    new HeldLease(Key(row), row.Long(2)), row.Text(3), Enum.Parse<Client.MirroringState>(row.Text(4)),
+                    row.Long(5), row.Long(6), Time(row, 7),
                     Time(row, 8), row.TextOrNull(9))),
             Query("epoch, from_offset FROM mirror_epochs", static row => new SourceEpoch(Key(row), row.Int(2), row.Long(3))),
             Query(

@@ -56,7 +56,8 @@ internal sealed class Counters(Stage stage)
         foreach (Site site in stage.Sites)
         {
             RegionLinkInfo link = (await site.OrderAsync(broker => broker.Mirrors.DescribeAsync(Topic, default))).Regions[0];
-            if (link.State is MirroringState.Failed or MirroringState.Diverged or MirroringState.Behind && stage.Story.Acted.Contains(Feature.PutBack))
+            if (link.State is MirroringState.Failed or MirroringState.Diverged or MirroringState.Behind
+                && stage.Story.Acted.Contains(Feature.PutBack))
             {
                 stage.Story.Note($"sees that the link of {site.Name} has stopped: {link.Problem}");
                 return null;

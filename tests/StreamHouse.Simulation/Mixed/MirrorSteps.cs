@@ -236,7 +236,8 @@ internal sealed class MirrorSteps(Stage stage)
     private async Task<bool> TendAsync(MirrorInfo status)
     {
         _advisedAt = status.Problem?.Contains("If that lasts, reset", StringComparison.Ordinal) == true ? _advisedAt ?? stage.Kernel.Now : null;
-        if (status.State is not (MirroringState.Paused or MirroringState.Diverged or MirroringState.Behind) && !(stage.Kernel.Now - _advisedAt >= Lasting))
+        if (status.State is not (MirroringState.Paused or MirroringState.Diverged or MirroringState.Behind)
+            && !(stage.Kernel.Now - _advisedAt >= Lasting))
         {
             return true;
         }

@@ -236,7 +236,7 @@ public sealed class AssignedGroupTests : IAsyncDisposable
         (member.RackId, member.Pattern, member.Target.ShouldHaveSingleItem().Id).ShouldBe(("r", "t", _topic.Id));
 
         async Task<T> AskAsync<T>(GroupCall<T> call) =>
-            GroupCallCodec.Decode<T>(await GroupCallCodec.Run(call.GetType().Name, GroupCallCodec.Encode(call), _rig.Coordinator, default)!);
+            PeerJson.Decode<T>(await GroupCallCodec.Run(call.GetType().Name, PeerJson.Encode(call), _rig.Coordinator, default)!);
     }
 
     [Fact]

@@ -85,7 +85,8 @@ public abstract class HoldStoreContract : MetadataStoreContract
     {
         var hold = Guid.NewGuid();
         long number = await Store.BeginCheckpointAsync(hold, Ct);
-        (await Store.CompleteCheckpointAsync(hold, new CheckpointInfo("name", Clock.GetUtcNow(), 1, 1), new("a", "b", "c"), version, Ct)).ShouldBeTrue();
+        (await Store.CompleteCheckpointAsync(hold, new CheckpointInfo("name", Clock.GetUtcNow(), 1, 1), new("a", "b", "c"), version, Ct))
+            .ShouldBeTrue();
         return number;
     }
 }

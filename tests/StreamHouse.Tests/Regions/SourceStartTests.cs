@@ -15,7 +15,8 @@ public sealed class SourceStartTests : MirrorRig
     [InlineData("1:a,2:other", "compact", MirroringState.Diverged, 10)]
     [InlineData("1:a", "compact", MirroringState.Diverged, 10)]
     [InlineData("1:a,2:other", "delete", MirroringState.Copying, 12)]
-    public async Task Mirror_stops_if_its_compacted_source_has_lost_the_start_that_it_knows(string starts, string policy, MirroringState state, long end)
+    public async Task Mirror_stops_if_its_compacted_source_has_lost_the_start_that_it_knows(
+        string starts, string policy, MirroringState state, long end)
     {
         Set((LinkFacts.Starts, "1:a,2:b"));
         await CreateAsync();

@@ -34,18 +34,18 @@ internal sealed class DirectPeerCalls(Func<ClusterNode, LocalBroker?> find) : IP
             : null;
 
     public async Task<T> AskGroupAsync<T>(ClusterNode coordinator, GroupCall<T> call, CancellationToken ct) =>
-        GroupCallCodec.Decode<T>(await GroupCallCodec.Run(call.GetType().Name, GroupCallCodec.Encode(call), Require(coordinator).Groups, ct)!);
+        PeerJson.Decode<T>(await GroupCallCodec.Run(call.GetType().Name, PeerJson.Encode(call), Require(coordinator).Groups, ct)!);
 
     public async Task<QueueAnswer> AskQueueAsync(ClusterNode leader, QueueCall call, CancellationToken ct)
     {
-        using QueueAnswer answer = await Require(leader).Peer.AnswerQueueAsync(GroupCallCodec.Decode<QueueCall>(GroupCallCodec.Encode(call)), ct);
-        return GroupCallCodec.Decode<QueueAnswer>(GroupCallCodec.Encode(answer));
+        using QueueAnswer answer = await Require(leader).Peer.AnswerQueueAsync(PeerJson.Decode<QueueCall>(PeerJson.Encode(call)), ct);
+        return PeerJson.Decode<QueueAnswer>(PeerJson.Encode(answer));
     }
 
     public Task<SplitAnswer> AskSplitAsync(ClusterNode server, SplitCall call)
     {
-        SplitAnswer answer = Require(server).Peer.AnswerSplit(GroupCallCodec.Decode<SplitCall>(GroupCallCodec.Encode(call)));
-        return Task.FromResult(GroupCallCodec.Decode<SplitAnswer>(GroupCallCodec.Encode(answer)));
+        SplitAnswer answer = Require(server).Peer.AnswerSplit(PeerJson.Decode<SplitCall>(PeerJson.Encode(call)));
+        return Task.FromResult(PeerJson.Decode<SplitAnswer>(PeerJson.Encode(answer)));
     }
 
     public async Task<IReadOnlyList<ProducerEntry>> ListProducersAsync(ClusterNode leader, TopicPartition partition, CancellationToken ct) =>
@@ -79,7 +79,7 @@ internal sealed class DirectPeerCalls(Func<ClusterNode, LocalBroker?> find) : IP
         // There are no connections.
     }
 
-    private static T Pass<T>(T message) => WitnessCodec.Decode<T>(WitnessCodec.Encode(message));
+    private static T Pass<T>(T message) => PeerJson.Decode<T>(PeerJson.Encode(message));
 
     private static Task<AppendResult> Append(LocalBroker broker, StreamHouse.Rpc.Peer.V1.AppendRequest request)
     {

@@ -125,7 +125,7 @@ public sealed class QuorumReadTests(QuorumServers servers) : IClassFixture<Quoru
         Lease row = view.FindLease(partition)!;
         ClusterChanges changes = new(view.Version, HasExpiredSessions: false) { Nodes = view.Nodes, Holders = view.Holders, Leases = [row] };
 
-        ClusterView learned = ClusterView.Unknown.Apply(WitnessCodec.Decode<ClusterChanges>(WitnessCodec.Encode(changes)));
+        ClusterView learned = ClusterView.Unknown.Apply(PeerJson.Decode<ClusterChanges>(PeerJson.Encode(changes)));
 
         learned.FindLease(partition)!.Term.ShouldBe(row.Term);
         learned.FindLease(partition)!.Replicas!.Founders.ShouldBe(row.Replicas!.Founders);

@@ -29,12 +29,11 @@ public sealed class AuditTests
         await Eventually.TrueAsync(() => rig.Audit.Any(e => Text(e, "action") == "remove_user"));
 
         // The rest needs streamctl and a whole server. BackupTests and RebuildTests find it in the log, and so do the registry's RightsTests.
-        AuditAction.Names.Except(rig.Audit.Select(e => Text(e, "action")))
-            .ShouldBe(
-            [
-                "begin_backup", "end_backup", "restore_cluster", "rebuild_cluster", "register_schema", "import_schema", "delete_schema",
-                "change_schema_settings",
-            ], ignoreOrder: true);
+        AuditAction.Names.Except(rig.Audit.Select(e => Text(e, "action"))).Order(StringComparer.Ordinal).ShouldBe(
+        [
+            "begin_backup", "change_schema_settings", "delete_schema", "end_backup", "import_schema", "rebuild_cluster", "register_schema",
+            "restore_cluster",
+        ]);
         string[] lines = [.. rig.Audit.Select(e => $"{Text(e, "protocol")} {Text(e, "user")} {Text(e, "action")} {Text(e, "resource")} "
             + $"{Text(e, "outcome")} {Text(e, "details")}")];
         lines.ShouldContain("kafka alice login Password failed The user name or the password is wrong.");

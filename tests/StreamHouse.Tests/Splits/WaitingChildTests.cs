@@ -19,7 +19,8 @@ public sealed class WaitingChildTests : SplitRig
         await SplitTwiceAsync();
         await CommitAsync(null, (0, 1), (1, 1));
         (await StepAsync(isClassic)).ShouldBe([0]);
-        (await Broker.Splits.ListWaitingAsync("g", Ct)).ShouldBe([new WaitingPartitionInfo(new("t", 1), 0, 2), new(new("t", 2), 0, 3), new(new("t", 3), 0, 2)]);
+        (await Broker.Splits.ListWaitingAsync("g", Ct))
+            .ShouldBe([new WaitingPartitionInfo(new("t", 1), 0, 2), new(new("t", 2), 0, 3), new(new("t", 3), 0, 2)]);
 
         await CommitAsync(_me, (0, 2));
         await UntilAssignedAsync(isClassic, 0, 1, 3);
@@ -67,7 +68,8 @@ public sealed class WaitingChildTests : SplitRig
         await SplitTwiceAsync();
 
         (await StepAsync(isClassic: false)).ShouldBe([0]);
-        (await Broker.Splits.ListWaitingAsync("g", Ct)).ShouldBe([new WaitingPartitionInfo(new("t", 1), 0, 2), new(new("t", 2), 0, 3), new(new("t", 3), 0, 2)]);
+        (await Broker.Splits.ListWaitingAsync("g", Ct))
+            .ShouldBe([new WaitingPartitionInfo(new("t", 1), 0, 2), new(new("t", 2), 0, 3), new(new("t", 3), 0, 2)]);
 
         await AllowUnorderedAsync();
         await UntilAssignedAsync(isClassic: false, 0, 1, 2, 3);

@@ -57,7 +57,8 @@ internal sealed class LoadAdmin(LoadBoard board, ITopicCatalog topics, Func<Clus
     }
 
     private static BalanceStepInfo Show(BalanceStep step, DateTimeOffset? at) =>
-        new(step.Action, new Client.TopicPartition(step.TopicName, step.Partition.Partition), step.From, step.To, step.BytesPerSecond, step.Reason, at);
+        new(step.Action, new Client.TopicPartition(step.TopicName, step.Partition.Partition),
+            step.From, step.To, step.BytesPerSecond, step.Reason, at);
 
     private static string Names(List<Site> sites) => string.Join(", ", sites.Take(AgentsNamedMax).Select(site => $"'{site.Name}'"))
         + (sites.Count > AgentsNamedMax ? $" and {sites.Count - AgentsNamedMax} more" : "");

@@ -25,7 +25,8 @@ internal sealed class LoadPicture
         Overloaded = [.. Sites.Where(IsOverloaded).OrderByDescending(s => s.Level)];
         Staying =
         [
-            .. history.Where(s => s.Step.Action != Client.BalanceStepKind.SplitTopic && s.Age.Duration() < options.StayFor).Select(s => s.Step.Partition),
+            .. history.Where(s => s.Step.Action != Client.BalanceStepKind.SplitTopic && s.Age.Duration() < options.StayFor)
+                .Select(s => s.Step.Partition),
         ];
     }
 

@@ -42,7 +42,8 @@ internal static class HistoryCheck
             else if (copier.Target.LeaderEpoch >= 0 && copier.Target.LeaderEpoch < copier.LastEpoch)
             {
                 // A former leader that has not heard of its successor would look like a shorter log.
-                copier.Stall(MirroringState.Waiting, "The source's leader has an older epoch than the copied records. If that lasts, reset the mirror.");
+                copier.Stall(
+                    MirroringState.Waiting, "The source's leader has an older epoch than the copied records. If that lasts, reset the mirror.");
             }
             else if (copier.LastEpoch >= 0)
             {

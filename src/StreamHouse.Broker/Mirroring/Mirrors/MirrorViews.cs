@@ -37,7 +37,8 @@ internal sealed class MirrorViews(LinkServices services, Copiers copiers)
             ]);
     }
 
-    private static MirrorInfo Summarize(StoredMirror mirror, TopicDescription topic, IEnumerable<QueueRow> queues, List<MirrorPartitionInfo> partitions)
+    private static MirrorInfo Summarize(
+        StoredMirror mirror, TopicDescription topic, IEnumerable<QueueRow> queues, List<MirrorPartitionInfo> partitions)
     {
         MirroringState worst = ReportViews.Worst(partitions).State;
         bool isPromoting = mirror.Phase == MirrorPhase.Sealing && !Follower.IsStop(worst);
@@ -61,7 +62,8 @@ internal sealed class MirrorViews(LinkServices services, Copiers copiers)
         };
     }
 
-    private MirrorPartitionInfo Show(StoredMirror mirror, TopicPartition partition, LinkReport? report, PromotedPartition? promoted, DateTimeOffset now)
+    private MirrorPartitionInfo Show(
+        StoredMirror mirror, TopicPartition partition, LinkReport? report, PromotedPartition? promoted, DateTimeOffset now)
     {
         if (promoted is not null)
         {

@@ -57,7 +57,8 @@ internal sealed class ReplicaIds(TopicId topic, LinkServices services)
             state.Confirm(row.Replica);
         }
         else if (heldSince is { } since
-            && (services.Clock.GetElapsedTime(since) >= HoldMax || followers.Any(static f => f.Report.State is not (MirroringState.Starting or MirroringState.Copying))))
+            && (services.Clock.GetElapsedTime(since) >= HoldMax
+                || followers.Any(static f => f.Report.State is not (MirroringState.Starting or MirroringState.Copying))))
         {
             state.EndHold();
         }

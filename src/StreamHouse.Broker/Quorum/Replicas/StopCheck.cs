@@ -77,7 +77,8 @@ internal sealed class StopCheck(NodesReport? nodes, ClusterView view)
     public string? ExplainLeave(string name)
     {
         Held[] offline = [.. _held[name].Where(h => !h.HasLeader)];
-        Held[] waiting = [.. _held[name].Where(h => h.Partition.Replicas.Any(r => r is { IsRemoving: false, Role: PartitionRole.Offline } && r != h.Own))];
+        Held[] waiting =
+            [.. _held[name].Where(h => h.Partition.Replicas.Any(r => r is { IsRemoving: false, Role: PartitionRole.Offline } && r != h.Own))];
         if (offline is [var first, ..])
         {
             return $"Its replicas of {List(offline)} cannot move without a leader. {first.Name}: {ReplicaViews.ExplainOffline(first.Partition)}";
@@ -97,7 +98,8 @@ internal sealed class StopCheck(NodesReport? nodes, ClusterView view)
         var many => $"{string.Join(", ", many[..5])} and {many.Length - 5} more",
     };
 
-    private static NodeCheckObstacle Against(string kind, string detail, bool blocksStop = true) => new(kind, detail, blocksStop, WaitHelps: blocksStop);
+    private static NodeCheckObstacle Against(string kind, string detail, bool blocksStop = true) =>
+        new(kind, detail, blocksStop, WaitHelps: blocksStop);
 
     private static bool Works(NodeReport node) => node is { IsLive: true, IsStalled: false, State: not NodeState.Left };
 

@@ -33,7 +33,8 @@ internal static class EngineCompiler
     public static byte[][] Compile(IEnumerable<Patch> patches)
     {
         SortedDictionary<string, string> sources = PatchedSources.Read(patches);
-        string[] shared = [.. Libraries.Select(library => library.Location), .. Projects.Select(name => Path.Combine(AppContext.BaseDirectory, name))];
+        string[] shared =
+            [.. Libraries.Select(library => library.Location), .. Projects.Select(name => Path.Combine(AppContext.BaseDirectory, name))];
         string engine = Compile(PatchedSources.Projects[0], sources, ReadResource("Mutant.cs"), shared);
         string[] packages = [engine, .. shared, .. StorePackages.SelectMany(name => Directory.GetFiles(AppContext.BaseDirectory, $"{name}*dll").Order())];
         string stores = Compile(PatchedSources.Projects[1], sources, $"{Usings} {VisibleTo("Simulation")} {VisibleTo("Replication")}", packages);

@@ -1,19 +1,18 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Google.Protobuf;
-using StreamHouse.Broker.Witnesses;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Rpc.Wire;
 
 namespace StreamHouse.Hosting.Peers;
 
-/// <summary>Encodes <see cref="WitnessQuestion"/> and <see cref="WitnessAnswer"/> as JSON, which servers of neighbouring versions can read.</summary>
-internal static class WitnessCodec
+/// <summary>Encodes the calls of witnesses, groups, queues and splits as JSON, which servers of neighbouring versions can read.</summary>
+internal static class PeerJson
 {
     private static readonly JsonSerializerOptions Options = new() { Converters = { new ConfigConverter() } };
 
-    public static ByteString Encode<T>(T value) => UnsafeByteOperations.UnsafeWrap(JsonSerializer.SerializeToUtf8Bytes(value, Options));
+    public static ByteString Encode(object? value) => UnsafeByteOperations.UnsafeWrap(JsonSerializer.SerializeToUtf8Bytes(value, Options));
 
     /// <exception cref="MalformedMessageException">The bytes are not such a message.</exception>
     public static T Decode<T>(ByteString json)
