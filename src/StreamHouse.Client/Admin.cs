@@ -15,8 +15,6 @@ public sealed class Admin : IAdmin
 
     internal Admin(RetryingCaller caller) => _caller = caller;
 
-    internal LogEnds LogEnds => new(this, _caller);
-
     /// <inheritdoc/>
     public async Task<TopicInfo> CreateTopicAsync(NewTopic topic, CancellationToken ct = default)
     {
@@ -73,8 +71,15 @@ public sealed class Admin : IAdmin
     }
 
     /// <inheritdoc/>
-    public Task DeleteTopicAsync(string topic, CancellationToken ct = default) =>
-        AboutAsync(topic, _caller.CallAsync(AdminService.DeleteTopic, new DeleteTopicRequest { Topic = topic }, isRepeatable: false, ct));
+    public Task DeleteTopicAsync(string topic, CancellationToken ct = default) => DeletePreviewedAsync(topic, recordsMax: null, ct);
+
+    /// <summary>Deletes a topic, unless it has more records than a preview has counted. Null accepts any number.</summary>
+    internal Task DeletePreviewedAsync(string topic, long? recordsMax, CancellationToken ct)
+    {
+        DeleteTopicRequest request = recordsMax is { } max ? new() { RecordsMax = max } : new();
+        request.Topic = topic;
+        return AboutAsync(topic, _caller.CallAsync(AdminService.DeleteTopic, request, isRepeatable: false, ct));
+    }
 
     /// <inheritdoc/>
     public async Task<IReadOnlyDictionary<int, long>> DeleteRecordsAsync(
@@ -115,11 +120,13 @@ public sealed class Admin : IAdmin
     }
 
     /// <inheritdoc/>
-    public async Task<IReadOnlyList<TransactionInfo>> ListTransactionsAsync(CancellationToken ct = default) =>
-    [
-        .. (await _caller.CallAsync(TransactionService.List, new ListTransactionsRequest(), isRepeatable: true, ct).OffContext()).Transactions
-            .Select(Conversions.ToInfo),
-    ];
+    public Task<IReadOnlyList<TransactionInfo>> ListTransactionsAsync(CancellationToken ct = default) => ListAsync(new ListTransactionsRequest(), ct);
+
+    internal Task<IReadOnlyList<TransactionInfo>> ListUnfinishedTransactionsAsync(CancellationToken ct) =>
+        ListAsync(new ListTransactionsRequest { OnlyUnfinished = true }, ct);
+
+    private async Task<IReadOnlyList<TransactionInfo>> ListAsync(ListTransactionsRequest request, CancellationToken ct) =>
+        [.. (await _caller.CallAsync(TransactionService.List, request, isRepeatable: true, ct).OffContext()).Transactions.Select(Conversions.ToInfo)];
 
     /// <inheritdoc/>
     public async Task<TransactionInfo?> DescribeTransactionAsync(string transactionalId, CancellationToken ct = default)

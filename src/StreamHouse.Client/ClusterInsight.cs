@@ -68,7 +68,7 @@ public sealed class ClusterInsight
         ListAssignmentsRequest request = new()
         {
             Topic = query.Topic ?? "", AgentId = query.Agent ?? "", State = (Rpc.V1.AssignmentState)query.State.GetValueOrDefault(),
-            PageSize = query.Limit, PageToken = query.Page ?? "",
+            PageSize = query.Limit, PageToken = query.Page ?? "", Search = query.Search,
         };
         ListAssignmentsResponse page = await _caller.CallAsync(ClusterService.ListAssignments, request, isRepeatable: true, ct).OffContext();
         return new LeasePage(

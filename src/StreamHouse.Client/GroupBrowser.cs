@@ -68,24 +68,9 @@ public sealed class GroupBrowser
     /// <param name="skip">The partitions before the page.</param>
     /// <param name="limit">The most partitions in the page: 1 to 100.</param>
     /// <param name="ct">Cancels the call.</param>
-    public async Task<LagPage> GetLagAsync(
-        string group, string? topic = null, bool byLag = false, int skip = 0, int limit = 100, CancellationToken ct = default)
-    {
-        GetGroupLagRequest request = new() { Group = group, ByLag = byLag, Page = new() { Skip = skip, Limit = limit } };
-        if (topic is not null)
-        {
-            request.Topic = topic;
-        }
-        GetGroupLagResponse page = await _caller.CallAsync(InspectionService.GetGroupLag, request, isRepeatable: true, ct).OffContext();
-        return new LagPage(
-            page.Total, page.PartitionCount,
-            [
-                .. page.Partitions.Select(p => new LagInPartition(
-                    new(p.Topic, p.Partition), p.HasCommittedOffset ? p.CommittedOffset : null, p.EndOffset, p.HasLag ? p.Lag : null,
-                    p.HasMemberId ? p.MemberId : null, ToSamples(page.History, p.History))),
-            ],
-            [.. page.Topics], ToSamples(page.History, page.History.Lags));
-    }
+    public Task<LagPage> GetLagAsync(
+        string group, string? topic = null, bool byLag = false, int skip = 0, int limit = 100, CancellationToken ct = default) =>
+        ReadLagAsync(new GetGroupLagRequest { Group = group, ByLag = byLag, Page = new() { Skip = skip, Limit = limit } }, topic, ct);
 
     /// <summary>Calculates where a reset would move a group's offsets. Changes nothing.</summary>
     /// <param name="group">The group. It need not exist.</param>
@@ -126,11 +111,49 @@ public sealed class GroupBrowser
     /// </exception>
     public Task UndoResetAsync(GroupReset reset, CancellationToken ct = default) => SendAsync(reset, undo: true, ct);
 
+    /// <summary>Returns a group's lag in all partitions, without the history.</summary>
+    internal async Task<List<LagInPartition>> ListLagAsync(string group, string? topic, CancellationToken ct)
+    {
+        List<LagInPartition> rows = [];
+        LagPage page;
+        do
+        {
+            GetGroupLagRequest request = new() { Group = group, WithoutHistory = true, Page = new() { Skip = rows.Count } };
+            page = await ReadLagAsync(request, topic, ct).OffContext();
+            rows.AddRange(page.Partitions);
+        }
+        while (page.Partitions.Count > 0 && rows.Count < page.PartitionCount);
+        return [.. rows.DistinctBy(row => row.Partition)];
+    }
+
     private static List<TopicPartition> ToPartitions(IEnumerable<PartitionName> named) =>
         [.. named.Select(p => new TopicPartition(p.Topic, p.Partition))];
 
     private static List<LagSample> ToSamples(LagSeries series, IEnumerable<long> lags) =>
         [.. series.TimesMs.Zip(lags, (ms, lag) => new LagSample(DateTimeOffset.FromUnixTimeMilliseconds(ms), lag)).Where(s => s.Lag >= 0)];
+
+    private async Task<LagPage> ReadLagAsync(GetGroupLagRequest request, string? topic, CancellationToken ct)
+    {
+        if (topic is not null)
+        {
+            request.Topic = topic;
+        }
+        GetGroupLagResponse page = await _caller.CallAsync(InspectionService.GetGroupLag, request, isRepeatable: true, ct).OffContext();
+        LagSeries history = page.History ?? new();
+        return new LagPage(page.Total, page.PartitionCount, [.. page.Partitions.Select(ToRow)], [.. page.Topics], ToSamples(history, history.Lags))
+        {
+            IsPartial = page.IsPartial,
+        };
+
+        LagInPartition ToRow(GetGroupLagResponse.Types.Row row) => new(
+            new(row.Topic, row.Partition), row.HasCommittedOffset ? row.CommittedOffset : null, row.EndOffset, row.HasLag ? row.Lag : null,
+            row.HasMemberId ? row.MemberId : null, ToSamples(history, row.History))
+        {
+            IsPartial = row.IsPartial,
+            StartOffset = row.StartOffset,
+            OpenOffset = row.HasOpenOffset ? row.OpenOffset : null,
+        };
+    }
 
     private Task<ApplyResetResponse> SendAsync(GroupReset reset, bool undo, CancellationToken ct)
     {
@@ -146,5 +169,8 @@ public sealed class GroupBrowser
     // In a fleet, each coordinator adds a page.
     private async Task<IEnumerable<GroupWithLag>> FindAsync(SearchGroupsRequest request, CancellationToken ct) =>
         (await _caller.CallAsync(InspectionService.SearchGroups, request, isRepeatable: true, ct).OffContext()).Groups
-            .Select(g => new GroupWithLag(g.Group, GroupConversions.ToState(g.State), g.Members, g.Lag, ToSamples(g.History, g.History.Lags)));
+            .Select(g => new GroupWithLag(g.Group, GroupConversions.ToState(g.State), g.Members, g.Lag, ToSamples(g.History, g.History.Lags))
+            {
+                IsPartial = g.IsPartial,
+            });
 }

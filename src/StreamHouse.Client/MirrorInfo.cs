@@ -76,12 +76,20 @@ public sealed record MirrorInfo(string Topic, string Link, string Source, Mirror
     [JsonPropertyName("forced")]
     public bool IsForced { get; init; }
 
+    /// <summary>Whether a planned promotion has begun, and can be cancelled. A partition that stops hides that in <see cref="State"/>.</summary>
+    [JsonPropertyName("promoting"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPromoting { get; init; }
+
     /// <summary>What a promotion loses or has lost besides the lag. A planned promotion without warnings has lost nothing.</summary>
     [OmittedWhenEmpty]
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
     /// <summary>The known offsets that are still to copy, in all partitions.</summary>
     public long LagOffsets { get; init; }
+
+    /// <summary>Whether <see cref="LagOffsets"/> may be too low, because the source has not just told its end.</summary>
+    [JsonPropertyName("lagPartial"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsLagPartial => State is not (MirroringState.Copying or MirroringState.Promoted);
 
     /// <summary>The longest time since a partition last had everything.</summary>
     public TimeSpan Lag { get; init; }
@@ -111,6 +119,10 @@ public sealed record RegionLinkInfo(string Topic, string Link, string Merge, Mir
     /// <summary>The known offsets that are still to merge, in all partitions.</summary>
     public long LagOffsets { get; init; }
 
+    /// <summary>Whether <see cref="LagOffsets"/> may be too low, because the source has not just told its end.</summary>
+    [JsonPropertyName("lagPartial"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsLagPartial => State != MirroringState.Copying;
+
     /// <summary>The longest time since a partition last had everything.</summary>
     public TimeSpan Lag { get; init; }
 
@@ -132,7 +144,12 @@ public sealed record RegionLinkInfo(string Topic, string Link, string Merge, Mir
 /// <param name="StrayOffsets">After a promotion, the offsets that only the source has.</param>
 /// <param name="Problem">Why it does not copy.</param>
 public sealed record MirrorPartitionInfo(
-    int Partition, MirroringState State, long Offset, long? SourceOffset, long LagOffsets, TimeSpan Lag, long StrayOffsets, string? Problem);
+    int Partition, MirroringState State, long Offset, long? SourceOffset, long LagOffsets, TimeSpan Lag, long StrayOffsets, string? Problem)
+{
+    /// <summary>Whether <see cref="LagOffsets"/> may be too low, because the source has not just told its end.</summary>
+    [JsonPropertyName("lagPartial"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsLagPartial => State != MirroringState.Promoted && (State != MirroringState.Copying || SourceOffset is null);
+}
 
 /// <summary>The result of a reset or a failback.</summary>
 /// <param name="Mirror">The mirror.</param>

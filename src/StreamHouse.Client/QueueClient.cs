@@ -71,8 +71,13 @@ public sealed class QueueClient
     /// <summary>
     /// Makes dead and expired records ready again, and returns their number. Null matches all. Offsets are inclusive, and need a partition.
     /// </summary>
-    public async Task<long> RedriveAsync(
-        string topic, string group, int? partition = null, long? firstOffset = null, long? lastOffset = null, CancellationToken ct = default)
+    public Task<long> RedriveAsync(
+        string topic, string group, int? partition = null, long? firstOffset = null, long? lastOffset = null, CancellationToken ct = default) =>
+        RedrivePreviewedAsync(topic, group, partition, firstOffset, lastOffset, deadMax: null, ct);
+
+    /// <summary>Refuses if the partitions have more dead and expired records than a preview has counted. Null accepts any number.</summary>
+    internal async Task<long> RedrivePreviewedAsync(
+        string topic, string group, int? partition, long? firstOffset, long? lastOffset, long? deadMax, CancellationToken ct)
     {
         RedriveQueueRequest request = partition is { } number ? new() { Partition = number } : new();
         (request.Topic, request.Group) = (topic, group);
@@ -80,18 +85,31 @@ public sealed class QueueClient
         {
             (request.FirstOffset, request.LastOffset) = (firstOffset ?? 0, lastOffset ?? long.MaxValue);
         }
+        if (deadMax is { } max)
+        {
+            request.RecordsMax = max;
+        }
         return (await Caller.CallAsync(QueueService.RedriveQueue, request, isRepeatable: false, ct).OffContext()).Records;
     }
 
     /// <summary>Forgets dead and expired records, and returns their number. Their letters stay. It chooses like <see cref="RedriveAsync"/>.</summary>
-    public async Task<long> DiscardAsync(
-        string topic, string group, int? partition = null, long? firstOffset = null, long? lastOffset = null, CancellationToken ct = default)
+    public Task<long> DiscardAsync(
+        string topic, string group, int? partition = null, long? firstOffset = null, long? lastOffset = null, CancellationToken ct = default) =>
+        DiscardPreviewedAsync(topic, group, partition, firstOffset, lastOffset, deadMax: null, ct);
+
+    /// <summary>Refuses if the partitions have more dead and expired records than a preview has counted. Null accepts any number.</summary>
+    internal async Task<long> DiscardPreviewedAsync(
+        string topic, string group, int? partition, long? firstOffset, long? lastOffset, long? deadMax, CancellationToken ct)
     {
         DiscardDeadRecordsRequest request = partition is { } number ? new() { Partition = number } : new();
         (request.Topic, request.Group) = (topic, group);
         if ((firstOffset ?? lastOffset) is not null)
         {
             (request.FirstOffset, request.LastOffset) = (firstOffset ?? 0, lastOffset ?? long.MaxValue);
+        }
+        if (deadMax is { } max)
+        {
+            request.RecordsMax = max;
         }
         return (await Caller.CallAsync(QueueService.DiscardDeadRecords, request, isRepeatable: false, ct).OffContext()).Records;
     }

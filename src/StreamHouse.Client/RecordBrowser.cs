@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using StreamHouse.Client.Async;
+using StreamHouse.Records;
 using StreamHouse.Rpc.V1;
 
 namespace StreamHouse.Client;
@@ -62,13 +63,13 @@ public sealed class RecordBrowser
     }
 
     /// <summary>
-    /// Copies records into a topic with their stored key, value, headers and time. It is not atomic, and it never repeats a copy by itself. If the
-    /// source has masks, the target needs the same masks and schema.
+    /// Copies records into a topic with their stored key, value, headers and time, the oldest first. It is not atomic, and it never repeats a copy
+    /// by itself. If the source has masks, the target needs the same masks and schema.
     /// </summary>
     /// <exception cref="StreamHouseException">The first request failed. Later failures are in the result.</exception>
     public async Task<ReplayResult> ReplayAsync(string topic, IEnumerable<RecordPosition> positions, string target, CancellationToken ct = default)
     {
-        List<RecordAddress> left = [.. positions.Distinct().OrderBy(p => p.Partition).ThenBy(p => p.Offset).Select(Write)];
+        List<RecordAddress> left = [.. (await OrderAsync(topic, [.. positions.Distinct()], ct).OffContext()).Select(Write)];
         ReplayResult result = new(0, [], null);
         while (left.Count > 0)
         {
@@ -114,6 +115,16 @@ public sealed class RecordBrowser
         ArgumentNullException.ThrowIfNull(masks);
         MaskRules written = new() { Paths = { masks.Paths }, Headers = { masks.Headers }, Patterns = { masks.Patterns }, Key = masks.Key };
         return _caller.CallAsync(RecordService.SetMasks, new SetRecordMasksRequest { Topic = topic, Masks = written }, isRepeatable: true, ct);
+    }
+
+    // The server orders the records of one request. Only several requests need their times here.
+    private async Task<IEnumerable<RecordPosition>> OrderAsync(string topic, RecordPosition[] positions, CancellationToken ct)
+    {
+        Dictionary<RecordPosition, long> times = positions.Length <= PositionsMax ? [] :
+            await LookupAsync(topic, positions, ValueDecoding.None, bytesMax: 1, ct)
+                .ToDictionaryAsync(record => record.Position, record => record.TimestampMs, cancellationToken: ct).OffContext();
+        return TimeOrder.Of(positions.Select(p => (p.Partition, p.Offset, times.GetValueOrDefault(p))))
+            .Select(p => new RecordPosition(p.Partition, p.Offset));
     }
 
     private static RecordAddress Write(RecordPosition position) => new() { Partition = position.Partition, Offset = position.Offset };

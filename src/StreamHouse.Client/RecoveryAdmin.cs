@@ -11,7 +11,9 @@ namespace StreamHouse.Client;
 /// </summary>
 public sealed class RecoveryAdmin
 {
-    internal RecoveryAdmin(RetryingCaller caller) => Caller = caller;
+    private readonly long? _laterRecordsMax;
+
+    internal RecoveryAdmin(RetryingCaller caller, long? laterRecordsMax = null) => (Caller, _laterRecordsMax) = (caller, laterRecordsMax);
 
     /// <summary>For the calls of a backup, which only streamctl makes.</summary>
     internal RetryingCaller Caller { get; }
@@ -69,6 +71,9 @@ public sealed class RecoveryAdmin
     public async Task<IReadOnlyList<string>> ListBranchesAsync(string topic, CancellationToken ct = default) =>
         (await Caller.CallAsync(RecoveryService.ListBranches, new ListBranchesRequest { Topic = topic }, isRepeatable: true, ct).OffContext()).Topics;
 
+    /// <summary>Returns an instance whose restores and undeletes refuse to remove more records than a plan has counted. Null accepts any.</summary>
+    internal RecoveryAdmin Within(long? laterRecordsMax) => new(Caller, laterRecordsMax);
+
     /// <summary>Runs a list that only adds advice. It is empty if the server is older, slow, or refuses.</summary>
     internal static async Task<IReadOnlyList<T>> TryListAsync<T>(Func<CancellationToken, Task<IReadOnlyList<T>>> list, CancellationToken ct)
     {
@@ -91,6 +96,10 @@ public sealed class RecoveryAdmin
         if (at is { } time)
         {
             request.AtMs = time.ToUnixTimeMilliseconds();
+        }
+        if (_laterRecordsMax is { } max)
+        {
+            request.LaterRecordsMax = max;
         }
         BranchTopicResponse made = await Caller.CallOnceAsync(RecoveryService.BranchTopic, request, ct).OffContext();
         return new(made.Topic, made.Partitions, InfoOf(made.Checkpoint), made.Records, made.LaterRecords, made.Groups, made.IncompletePartitions);

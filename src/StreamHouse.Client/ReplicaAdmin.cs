@@ -46,7 +46,7 @@ public sealed partial class ReplicaAdmin
         ArgumentNullException.ThrowIfNull(query);
         ListReplicasRequest request = new()
         {
-            Topic = query.Topic ?? "", Filter = (ListReplicasRequest.Types.Filter)query.Filter, Skip = skip, Limit = limit,
+            Topic = query.Topic ?? "", Filter = (ListReplicasRequest.Types.Filter)query.Filter, Skip = skip, Limit = limit, Search = query.Search,
         };
         if (query.Partition is { } number)
         {
@@ -113,9 +113,13 @@ public sealed partial class ReplicaAdmin
 
     /// <summary>Founds a partition again after the loss of its majority. Acknowledged records can be lost. A dry run changes nothing.</summary>
     /// <exception cref="StreamHouseException"><see cref="StreamHouseErrorCode.ElectionNotNeeded"/> if it can get a leader by itself.</exception>
-    public async Task<RecoveryInfo> RecoverAsync(TopicPartition partition, bool dryRun, CancellationToken ct = default)
+    public Task<RecoveryInfo> RecoverAsync(TopicPartition partition, bool dryRun, CancellationToken ct = default) =>
+        RecoverAsync(partition, dryRun, endOffsetMin: 0, ct);
+
+    /// <summary>Fails with <see cref="StreamHouseErrorCode.OffsetsChanged"/> if the partition would end below <paramref name="endOffsetMin"/>.</summary>
+    internal async Task<RecoveryInfo> RecoverAsync(TopicPartition partition, bool dryRun, long endOffsetMin, CancellationToken ct)
     {
-        RecoverPartitionRequest request = new() { Topic = partition.Topic, Partition = partition.Partition, Execute = !dryRun };
+        RecoverPartitionRequest request = new() { Topic = partition.Topic, Partition = partition.Partition, Execute = !dryRun, EndOffsetMin = endOffsetMin };
         return ClusterConversions.ToRecovery(
             partition, await _caller.CallAsync(ReplicaService.RecoverPartition, request, isRepeatable: dryRun, ct).OffContext());
     }

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace StreamHouse.Client;
 
 /// <summary>Selects the quorum partitions that need a look.</summary>
@@ -20,7 +22,11 @@ public enum ReplicaFilter
 /// <param name="Topic">The topic. Null for all quorum topics.</param>
 /// <param name="Partition">The partition of that topic. Null for all.</param>
 /// <param name="Filter">The condition that they must meet.</param>
-public sealed record ReplicaQuery(string? Topic = null, int? Partition = null, ReplicaFilter Filter = ReplicaFilter.All);
+public sealed record ReplicaQuery(string? Topic = null, int? Partition = null, ReplicaFilter Filter = ReplicaFilter.All)
+{
+    /// <summary>Selects the topic of this name, or else those whose names contain it in upper or lower case.</summary>
+    public string Search { get; init; } = "";
+}
 
 /// <summary>The partitions of a query before its filter.</summary>
 /// <param name="Partitions">All of them.</param>
@@ -34,4 +40,9 @@ public sealed record ReplicaCounts(int Partitions, int UnderReplicated, int Migr
 /// <param name="Total">The partitions on all pages.</param>
 /// <param name="Counts">What each filter would select.</param>
 /// <param name="Agents">The agents that can take replicas, running or not.</param>
-public sealed record ReplicaPage(IReadOnlyList<ReplicatedPartition> Partitions, int Total, ReplicaCounts Counts, IReadOnlyList<string> Agents);
+public sealed record ReplicaPage(IReadOnlyList<ReplicatedPartition> Partitions, int Total, ReplicaCounts Counts, IReadOnlyList<string> Agents)
+{
+    /// <summary>Whether the server cannot confirm its view of the cluster. The counts may then be outdated, and states unknown.</summary>
+    [JsonPropertyName("old"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsOld { get; init; }
+}

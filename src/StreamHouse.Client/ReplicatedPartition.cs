@@ -6,7 +6,7 @@ namespace StreamHouse.Client;
 /// <summary>The state of a quorum partition.</summary>
 public enum ReplicationState
 {
-    /// <summary>A state that this client does not know.</summary>
+    /// <summary>The server cannot tell, or this client does not know the state.</summary>
     Unknown,
 
     /// <summary>It has a leader, and its replicas stay.</summary>
@@ -38,7 +38,7 @@ public enum MigrationStep
 /// <summary>The part that a replica plays.</summary>
 public enum PartitionRole
 {
-    /// <summary>A role that this client does not know.</summary>
+    /// <summary>The server cannot tell, or this client does not know the role.</summary>
     Unknown,
 
     /// <summary>It takes the appends.</summary>

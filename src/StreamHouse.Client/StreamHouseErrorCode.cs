@@ -167,7 +167,7 @@ public enum StreamHouseErrorCode
     /// <summary>The transaction has too many partitions or offsets, or there are too many transactional ids.</summary>
     TransactionLimitReached = 53,
 
-    /// <summary>The group has committed other offsets than a reset or its undo expects. Nothing was changed.</summary>
+    /// <summary>The offsets are no longer those of a preview, or those that an undo expects. Nothing was changed.</summary>
     OffsetsChanged = 54,
 
     /// <summary>The replication factor is out of range, or the topic has no replicas.</summary>

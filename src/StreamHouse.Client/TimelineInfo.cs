@@ -46,7 +46,11 @@ public enum TimelineEventKind
 /// <param name="State">Selects the partitions in this state.</param>
 /// <param name="Limit">The size of the page: 1 to 10,000.</param>
 /// <param name="Page">The <see cref="LeasePage.Next"/> of the page before. Null for the first page.</param>
-public sealed record LeaseQuery(string? Topic = null, string? Agent = null, AssignmentState? State = null, int Limit = 100, string? Page = null);
+public sealed record LeaseQuery(string? Topic = null, string? Agent = null, AssignmentState? State = null, int Limit = 100, string? Page = null)
+{
+    /// <summary>Selects the topic of this name, or else those whose names contain it in upper or lower case.</summary>
+    public string Search { get; init; } = "";
+}
 
 /// <summary>A page of partitions with their leaders.</summary>
 /// <param name="Leases">The partitions, by topic name and number.</param>

@@ -167,7 +167,7 @@ public enum BrokerErrorCode
     /// <summary>The transaction has too many partitions or offsets, or there are too many transactional ids. Kafka's 44.</summary>
     TransactionLimitReached,
 
-    /// <summary>The group has committed other offsets than a reset or its undo expects. Nothing was changed.</summary>
+    /// <summary>The offsets are no longer those of a preview, or those that an undo expects. Nothing was changed.</summary>
     OffsetsChanged,
 
     /// <summary>The replication factor is out of range. Kafka's 38.</summary>

@@ -22,8 +22,12 @@ internal static partial class Times
     /// <summary>Reads what a person has typed. Unlike <see cref="ParseMs"/>, it also doubts small numbers such as 2026.</summary>
     /// <exception cref="FormatException">The message quotes the text and names the cause.</exception>
     public static DateTimeOffset Parse(string text, DateTimeOffset now) => ParseMs(text, now) is <= MsMax and var ms
-        ? DateTimeOffset.FromUnixTimeMilliseconds(
-            text.Trim().Length <= 6 && ms is (> 2000 and < 2100) or (> 200_000 and < 400_000) ? throw Amounts.Refuse(text, LikeDate) : ms)
+        ? DateTimeOffset.FromUnixTimeMilliseconds(text.Trim().Length > 6 ? ms : ms switch
+        {
+            > 0 and < 1000 => throw Amounts.Refuse(text, $"would be a time in 1970. For an age, add a unit, such as {ms}m."),
+            (> 2000 and < 2100) or (> 200_000 and < 400_000) => throw Amounts.Refuse(text, LikeDate),
+            _ => ms,
+        })
         : throw Amounts.Refuse(text, Expected);
 
     /// <summary>Returns milliseconds since 1970. A number can lie beyond every calendar.</summary>

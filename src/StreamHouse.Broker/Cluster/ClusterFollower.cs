@@ -12,6 +12,11 @@ internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock, s
 
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(10);
 
+    private const long NotAsked = long.MinValue;
+
+    /// <summary>Longer than an election of the metadata's leader.</summary>
+    private static readonly TimeSpan UnansweredMax = TimeSpan.FromSeconds(3);
+
     private readonly Lock _lock = new();
     private readonly Lock _applying = new();
     private readonly TimeSpan _waitMax = waitMax ?? TimeSpan.FromMilliseconds(500);
@@ -20,6 +25,7 @@ internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock, s
     private TaskCompletionSource<ClusterChanges>? _next;
     private TaskCompletionSource<ClusterChanges>? _soon;
     private long _readAt;
+    private long _unansweredSince = NotAsked;
     private long _ownChanges;
     private long _ownChangesRead;
 
@@ -31,6 +37,9 @@ internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock, s
 
     /// <summary>The last view, or null if it may lack a change of <see cref="ReadOwnChangeAsync"/>. Applying it would undo that change.</summary>
     public ClusterView? ViewWithOwnChanges => Interlocked.Read(ref _ownChangesRead) == Interlocked.Read(ref _ownChanges) ? _view : null;
+
+    /// <summary>Whether no read has confirmed the view for some seconds.</summary>
+    public bool IsViewOld => Interlocked.Read(ref _unansweredSince) is not NotAsked and var since && clock.GetElapsedTime(since) > UnansweredMax;
 
     /// <summary>Whether a server runs a version before 0.7.</summary>
     public bool HasOlderServers => View.Nodes.Any(ClusterNode.IsOlder);
@@ -167,6 +176,7 @@ internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock, s
         {
             ClusterChanges changes = Scope.Filter(all, _view);
             _view = _view.Apply(changes);
+            Interlocked.Exchange(ref _unansweredSince, NotAsked);
             if (changes.Nodes is not null)
             {
                 Changed?.Invoke();
@@ -185,6 +195,7 @@ internal sealed class ClusterFollower(ISessionStore store, TimeProvider clock, s
             try
             {
                 long sent = clock.GetTimestamp();
+                Interlocked.CompareExchange(ref _unansweredSince, sent, NotAsked);
                 long ownChanges = Interlocked.Read(ref _ownChanges);
                 ClusterChanges changes = Apply(await store.ReadChangesAsync(_view.Version, CancellationToken.None));
                 Interlocked.Exchange(ref _ownChangesRead, ownChanges);

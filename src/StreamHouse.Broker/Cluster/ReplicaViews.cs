@@ -78,11 +78,15 @@ internal static class ReplicaViews
                 IsRemoving = !isWanted,
             });
         }
+        bool mayReturn = !replicas.WasFilled() && (moves || replicas.Previous.All(id => view.FindHolder(id) is { } former && IsKept(former)));
         return new PartitionReplicas(described, replicas.Step)
         {
             IsFilling = moves && replicas.WasFilled(),
-            FormerAgents = replicas.Previous.Count == 0 || replicas.WasFilled() ? [] : [.. replicas.Previous.Select(id => view.FindHolder(id)?.AgentId ?? "?")],
+            FormerAgents = mayReturn ? [.. replicas.Previous.Select(id => view.FindHolder(id)?.AgentId ?? "?")] : [],
         };
+
+        // A wiped server is a new holder with the same number.
+        bool IsKept(ReplicaHolder former) => view.Holders.Any(h => h.NodeId == former.NodeId && h.State == HolderState.Active);
     }
 
     public static string ExplainOffline(PartitionReplicas? partition)

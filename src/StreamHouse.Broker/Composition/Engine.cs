@@ -98,7 +98,7 @@ internal sealed class Engine
         TimeProvider machine = TrustedClock.Of(ports.Clock).Machine;
         ports.Metrics.Observe(ObservedMetric.Clock, () => [MetricSample.Of(machine.GetUtcNow().ToUnixTimeMilliseconds() / 1000.0)]);
         ports.Metrics.Observe(ObservedMetric.DiskWait, () => [MetricSample.Of(Parts.Health.WriteDuration.TotalSeconds)]);
-        LagReader lags = new(Parts.GroupStore, catalog, Led, Parts.Reads.Marks);
+        LagReader lags = new(Parts.GroupStore, Queues.Requests, catalog, Led, Parts.Reads.Marks);
         LagSampler lag = new(lags, options.Metrics, ports.Clock);
         ActivityHistory activity = new(
             ports.Metrics.Activity, catalog, () => lag.AddLeaderless(gauges.Groups, Parts.Follower?.View, Core.Leadership.Incarnation), Parts.AgentId,

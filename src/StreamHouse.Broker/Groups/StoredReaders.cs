@@ -13,23 +13,31 @@ public static class StoredReaders
     public static bool WasStreams(StoredGroup group) => StreamsMark.SequenceEqual(group.PartitionEpochs);
 
     /// <summary>Whether some member subscribes to a topic. A group whose members cannot be read counts as a reader.</summary>
-    public static bool Reads(StoredMembers stored, string topic)
+    public static bool Reads(StoredMembers stored, string topic) => ListTopics(stored)?.Contains(topic) ?? true;
+
+    /// <summary>Returns the topics to which the members subscribe. Null if the members cannot be read.</summary>
+    public static HashSet<string>? ListTopics(StoredMembers stored)
     {
         (StoredGroup group, ReadOnlyMemory<byte> members) = stored;
         try
         {
             if (group.IsShare)
             {
-                return ShareProfile.Read(members).Exists(member => member.Topics.Contains(topic));
+                return [.. ShareProfile.Read(members).SelectMany(member => member.Topics)];
             }
-            return StoredAssignments.TryRead(members) is { } assigned
-                ? assigned.Members.Any(member => member.Subscription.Names.Contains(topic) || member.Subscription.Matched.Contains(topic))
-                : group.ProtocolType == ConsumerProtocol.ProtocolType && StoredMembership.Read(group.Group, group.ProtocolType, members).Members
-                    .SelectMany(member => member.Protocols).Any(protocol => ConsumerProtocol.ReadSubscription(protocol.Metadata.Span)?.Contains(topic) == true);
+            if (StoredAssignments.TryRead(members) is { } assigned)
+            {
+                return [.. assigned.Members.SelectMany(member => member.Subscription.Names.Concat(member.Subscription.Matched))];
+            }
+            return group.ProtocolType != ConsumerProtocol.ProtocolType ? [] :
+            [
+                .. StoredMembership.Read(group.Group, group.ProtocolType, members).Members.SelectMany(member => member.Protocols)
+                    .SelectMany(protocol => ConsumerProtocol.ReadSubscription(protocol.Metadata.Span) ?? []),
+            ];
         }
         catch (InvalidDataException)
         {
-            return true;
+            return null;
         }
     }
 

@@ -17,7 +17,9 @@ public interface IBranchStore
     Task AddToBranchAsync(TopicId topic, byte[] page, CancellationToken ct);
 
     /// <summary>Gives the topic its name, deletes the one that it replaces, and ends the hold.</summary>
-    Task FinishBranchAsync(TopicDescription topic, TopicId? replaced, IReadOnlyList<ReplicaSet>? replicas, CancellationToken ct);
+    /// <param name="undeleted">The deleted topic that this one brings back. It can then no longer be undeleted.</param>
+    Task FinishBranchAsync(
+        TopicDescription topic, TopicId? replaced, IReadOnlyList<ReplicaSet>? replicas, CancellationToken ct, TopicId? undeleted = null);
 
     /// <summary>See <see cref="IRecovery.ListBranchesAsync"/>.</summary>
     Task<IReadOnlyList<string>> ListBranchesAsync(TopicId topic, CancellationToken ct);

@@ -26,8 +26,16 @@ public sealed class EngineMonitor
     /// <summary>Measures the lag of consumer groups, for metrics and its history. Call it every <see cref="MetricsOptions.LagInterval"/>.</summary>
     public async Task MeasureLagAsync(CancellationToken ct)
     {
-        await _topics.MeasureLagAsync(ct);
-        await _lag.SampleAsync(ct);
+        IReadOnlyList<MeasuredLag> withoutCommit = [];
+        try
+        {
+            await _lag.SampleAsync(ct);
+            withoutCommit = _lag.WithoutCommit;
+        }
+        finally
+        {
+            await _topics.MeasureLagAsync(withoutCommit, ct);
+        }
     }
 
     /// <summary>Adds a sample to the history of traffic and latency. Call it after each <see cref="ActivitySample.UntilNext"/>.</summary>

@@ -4,7 +4,11 @@ using StreamHouse.Contracts.Topics;
 namespace StreamHouse.Broker.Monitoring;
 
 /// <summary>The lag of a group in a partition at one moment.</summary>
-internal readonly record struct MeasuredLag(string Group, TopicPartition Partition, long Lag);
+internal readonly record struct MeasuredLag(string Group, TopicPartition Partition, long Lag)
+{
+    /// <summary>The position that was measured.</summary>
+    public GroupPosition Position { get; init; }
+}
 
 /// <summary>
 /// The last samples of the lag of all groups, by topic and by partition. If there are too many series of a kind, it keeps those with the highest

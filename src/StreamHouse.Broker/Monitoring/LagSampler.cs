@@ -16,6 +16,7 @@ internal sealed class LagSampler(LagReader reader, MetricsOptions options, TimeP
     private const int FreshIntervals = 4;
 
     private volatile List<MeasuredLag> _measured = [];
+    private volatile List<MeasuredLag> _withoutCommit = [];
     private volatile Ranking? _whole;
     private Dictionary<TopicPartition, PartitionStatus> _logs = [];
     private int _skips;
@@ -26,6 +27,9 @@ internal sealed class LagSampler(LagReader reader, MetricsOptions options, TimeP
     public IReadOnlyList<LaggingGroup>? WholeGroups =>
         _whole is { } whole && clock.GetUtcNow() - whole.Time < FreshIntervals * options.LagInterval ? whole.Groups : null;
 
+    /// <summary>The largest lags of the last sample in queues, and in partitions without a commit.</summary>
+    public IReadOnlyList<MeasuredLag> WithoutCommit => _withoutCommit;
+
     /// <summary>Takes a sample, or skips it. Call it every <see cref="MetricsOptions.LagInterval"/>.</summary>
     public async Task SampleAsync(CancellationToken ct)
     {
@@ -35,7 +39,7 @@ internal sealed class LagSampler(LagReader reader, MetricsOptions options, TimeP
             return;
         }
         Dictionary<TopicPartition, PartitionStatus> logs = [];
-        List<MeasuredLag> largest = [];
+        List<MeasuredLag> largest = [], withoutCommit = [];
         LagHistory.Sample sample = LagHistory.Sample.Empty;
         int count = 0;
         await reader.ReadAsync(
@@ -44,17 +48,20 @@ internal sealed class LagSampler(LagReader reader, MetricsOptions options, TimeP
                 count += page.Count;
 
                 // A unified server also finds the groups of other agent groups. They have a prefix, and no client of it can name them.
-                List<MeasuredLag> measured = [.. page.Where(o => o.Offset >= 0 && !GroupName.HasPrefix(o.Group)).Select(o => Measure(o, read[o.Partition]))];
+                List<MeasuredLag> measured = [.. page.Where(p => !GroupName.HasPrefix(p.Group)).Select(p => Measure(p, read[p.Partition]))];
                 sample = History.Extend(sample, measured);
                 largest = [.. largest.Concat(measured).Where(m => m.Lag > 0).OrderByDescending(m => m.Lag).Take(OffsetsPerInterval)];
+                IEnumerable<MeasuredLag> others = measured.Where(m => m.Position.Committed is null);
+                withoutCommit = [.. withoutCommit.Concat(others).OrderByDescending(m => m.Lag).Take(OffsetsPerInterval)];
             },
             ct);
-        (_skips, _logs, _measured) = (count / OffsetsPerInterval, logs, largest);
+        (_skips, _logs, _measured, _withoutCommit) = (count / OffsetsPerInterval, logs, largest, withoutCommit);
         DateTimeOffset now = clock.GetUtcNow();
         History.Add(now, sample);
         _whole = _skips > 0 ? null : new(now, LaggingGroup.Rank(_measured.Select(m => new LaggingGroup(m.Group, m.Lag)), OffsetsPerInterval));
 
-        MeasuredLag Measure(CommittedOffset o, PartitionStatus log) => new(o.Group, o.Partition, (logs[o.Partition] = KeepEnd(log)).CountFrom(o.Offset));
+        MeasuredLag Measure(GroupPosition position, PartitionStatus log) =>
+            new(position.Group, position.Partition, position.LagIn(logs[position.Partition] = KeepEnd(log))) { Position = position };
     }
 
     /// <summary>Adds the last known lag in partitions without a leader to that in the led ones. Only the view's first server does so.</summary>

@@ -6,7 +6,6 @@ using StreamHouse.Broker.Partitions;
 using StreamHouse.Broker.Topics;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Insight;
-using StreamHouse.Contracts.Partitions;
 
 namespace StreamHouse.Broker.Monitoring;
 
@@ -42,7 +41,8 @@ internal sealed class TopicGauges(IUsageStore store, TopicCatalog catalog, LedPa
     }
 
     /// <summary>Measures the lag of all groups in the led partitions. A failure removes the series, because stale values would mislead.</summary>
-    public async Task MeasureLagAsync(CancellationToken ct)
+    /// <param name="withoutCommit">The sampled lags that no committed offset leads to.</param>
+    public async Task MeasureLagAsync(IReadOnlyList<MeasuredLag> withoutCommit, CancellationToken ct)
     {
         List<Position> positions = [];
         IReadOnlyList<LaggingGroup>? groups = null;
@@ -50,17 +50,13 @@ internal sealed class TopicGauges(IUsageStore store, TopicCatalog catalog, LedPa
         {
             (IReadOnlyList<CommittedOffset> offsets, long total) =
                 Open.Any() ? await store.ListLaggingOffsetsAsync(leadership.Incarnation, options.SeriesMax, ct) : ([], 0);
-            Interlocked.Exchange(ref _omittedPositions, total - offsets.Count);
+            IEnumerable<Position?> committed = offsets.Select(o => Find(new(GroupName.WithoutPrefix(o.Group), o.Partition, o.Offset), lag: null));
 
-            // Older versions let other agent groups commit offsets too. A series must appear only once.
-            foreach (CommittedOffset committed in offsets.DistinctBy(o => (GroupName.WithoutPrefix(o.Group), o.Partition)))
-            {
-                if (led.Find(committed.Partition) is { } partition)
-                {
-                    PartitionStatus log = partition.Describe();
-                    positions.Add(new Position(GroupName.WithoutPrefix(committed.Group), partition, committed.Offset, GroupLag.In(log, committed)));
-                }
-            }
+            // Older versions let other agent groups commit offsets too, and a sample can precede a commit. A series must appear only once.
+            List<Position> all =
+                [.. committed.Concat(withoutCommit.Select(m => Find(m.Position, m.Lag))).OfType<Position>().DistinctBy(p => (p.Group, p.Writer))];
+            positions = all.Count > options.SeriesMax ? [.. all.OrderByDescending(p => p.Lag).Take(options.SeriesMax)] : all;
+            Interlocked.Exchange(ref _omittedPositions, total - offsets.Count + all.Count - positions.Count);
             groups = LaggingGroup.Rank(positions.Select(p => new LaggingGroup(p.Group, p.Lag)), options.SeriesMax);
         }
         finally
@@ -69,12 +65,18 @@ internal sealed class TopicGauges(IUsageStore store, TopicCatalog catalog, LedPa
         }
     }
 
-    private IEnumerable<Measurement<double>> OfPositions(Func<Position, long> value) => _positions.Where(p => p.Writer.IsOpen)
-        .Select(p => MetricSample.Of(value(p), ("group", p.Group), ("topic", p.Writer.Topic), ("partition", p.Writer.Partition.Partition)));
+    private Position? Find(GroupPosition position, long? lag) => led.Find(position.Partition) is { } writer
+        ? new Position(position.Group, writer, position.Unfinished is null ? position.Offset : null, lag ?? position.LagIn(writer.Describe()))
+        : null;
+
+    private IEnumerable<Measurement<double>> OfPositions(Func<Position, long?> value) => _positions
+        .Where(p => p.Writer.IsOpen && value(p) is not null)
+        .Select(p => MetricSample.Of(value(p)!.Value, ("group", p.Group), ("topic", p.Writer.Topic), ("partition", p.Writer.Partition.Partition)));
 
     private IEnumerable<Measurement<double>> OfUsage(UsageLedger ledger, Func<TopicUsage, double> value) => ledger.ReadTotals()
         .Select(t => (Topic: catalog.Find(t.Key), Value: value(t.Value))).Where(t => t.Topic is not null)
         .OrderByDescending(t => t.Value).Take(options.SeriesMax).Select(t => MetricSample.Of(t.Value, ("topic", t.Topic!.Name)));
 
-    private sealed record Position(string Group, PartitionWriter Writer, long Offset, long Lag);
+    // A queue has no offset.
+    private sealed record Position(string Group, PartitionWriter Writer, long? Offset, long Lag);
 }

@@ -19,6 +19,8 @@ internal sealed class LocalCluster(ClusterFollower? follower, ClusterMember? mem
 
     public bool HasSteppedAside => member is { Guard.HasSteppedAside: true };
 
+    public bool IsViewOld => follower is { IsViewOld: true };
+
     public IClusterAdmin Admin => admin;
 
     public IReplicaAdmin? Replicas { get; init; }

@@ -66,11 +66,8 @@ internal sealed class LocalServer(
     {
         GroupLag sum = default;
         await lags.ReadAsync(
-            (offsets, logs) =>
-            {
-                GroupLag lag = GroupLag.Of(offsets.Select(o => o with { Group = GroupName.WithoutPrefix(o.Group) }), logs.GetValueOrDefault);
-                sum = (lag.SlowestRecords > sum.SlowestRecords ? lag : sum) with { Records = sum.Records + lag.Records };
-            },
+            (positions, logs) => sum = positions.GroupBy(position => position.Group, position => position.LagIn(logs[position.Partition]))
+                .Aggregate(sum, (before, group) => before.Add(GroupName.WithoutPrefix(group.Key), group.Sum())),
             ct);
         return sum;
     }

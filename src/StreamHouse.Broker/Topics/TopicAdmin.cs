@@ -81,8 +81,13 @@ internal sealed partial class TopicAdmin(
     }
 
     /// <summary>Serves a branch whose rows are stored.</summary>
-    public Task FinishBranchAsync(TopicDescription topic, TopicDescription? replaced, int? factor, CancellationToken ct) =>
-        AddAsync(topic, replaced, factor, placed => metadata.FinishBranchAsync(topic, replaced?.Id, placed, CancellationToken.None), ct);
+    public Task FinishBranchAsync(TopicDescription topic, TopicDescription? replaced, TopicId? undeleted, int? factor, CancellationToken ct)
+    {
+        // An older leader of the metadata refuses the argument.
+        undeleted = cluster is { HasOlderServers: true } ? null : undeleted;
+        return AddAsync(
+            topic, replaced, factor, placed => metadata.FinishBranchAsync(topic, replaced?.Id, placed, CancellationToken.None, undeleted), ct);
+    }
 
     /// <summary>Changes a topic with a transaction of the caller, and serves the topic that it returns.</summary>
     public Task ApplyAsync(TopicId id, Func<TopicDescription, Task<TopicDescription>> change, CancellationToken ct) => AnswerAsync(

@@ -164,8 +164,8 @@ internal sealed class TransactionCoordinator : ITransactionCoordinator, ITransac
     }
 
     /// <inheritdoc/>
-    public async Task<IReadOnlyList<TransactionDescription>> ListAsync(CancellationToken ct) =>
-        [.. (await _rows.ListAsync(onlyUnfinished: false, ct)).Where(row => _shards.Serves(row.Id)).Select(Describe)];
+    public async Task<IReadOnlyList<TransactionDescription>> ListAsync(CancellationToken ct, bool onlyUnfinished = false) =>
+        [.. (await _rows.ListAsync(onlyUnfinished, ct)).Where(row => _shards.Serves(row.Id)).Select(Describe)];
 
     /// <inheritdoc/>
     public TopicPartition? ShardOf(string transactionalId) => _shards.ShardOf(transactionalId);

@@ -39,10 +39,10 @@ internal static class DiagnoseCommand
                 throw new CommandException(ExitCode.Usage, "--for must be at most 1d.");
             }
             await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
-            GroupSample before = await SampleAsync(client.Admin, group, ct);
+            GroupSample before = await SampleAsync(client, group, ct);
             terminal.Error.WriteLine($"Observing {group} for {TimeText.FormatDuration(time)}.");
             await Task.Delay(time, terminal.Clock, ct);
-            GroupDiagnosis diagnosis = GroupDiagnosis.Of(before, await SampleAsync(client.Admin, group, ct));
+            GroupDiagnosis diagnosis = GroupDiagnosis.Of(before, await SampleAsync(client, group, ct));
             if (parse.GetValue(output) == OutputFormat.Json)
             {
                 WriteJson(terminal, diagnosis);
@@ -56,11 +56,14 @@ internal static class DiagnoseCommand
         return command;
     }
 
-    private static async Task<GroupSample> SampleAsync(Admin admin, string group, CancellationToken ct)
+    private static async Task<GroupSample> SampleAsync(StreamHouseClient client, string group, CancellationToken ct)
     {
         try
         {
-            return new GroupSample(await admin.DescribeGroupAsync(group, ct), await PartitionLag.FindAsync(admin, group, null, ct));
+            ConsumerGroupDetails details = await client.Admin.DescribeGroupAsync(group, ct);
+            return details.ProtocolType == "share"
+                ? throw new CommandException(ExitCode.NotFound, $"Group {group} has queues, and commits no offsets.", "See 'streamctl queue list'.")
+                : new GroupSample(details, await PartitionLag.FindAsync(client.Groups, group, null, ct));
         }
         catch (StreamHouseException e) when (e.IsRetriable)
         {
@@ -75,7 +78,7 @@ internal static class DiagnoseCommand
         Output.Table(terminal, columns, diagnosis.Partitions.Select(p => new[]
         {
             p.Now.Partition.Topic, Text(p.Now.Partition.Partition), p.Now.Committed is { } offset ? Text(offset) : "none", Text(p.Now.Lag),
-            $"+{Text(p.Written)}", $"+{Text(p.Committed)}", p.Now.Owner?.MemberId ?? "none",
+            $"+{Text(p.Written)}", $"+{Text(p.Committed)}", p.Now.Owner ?? "none",
         }));
         Output.Text(terminal, "\n");
         foreach (string finding in diagnosis.Findings.DefaultIfEmpty("The group keeps up, or is catching up."))
@@ -87,7 +90,7 @@ internal static class DiagnoseCommand
     private static void WriteJson(Terminal terminal, GroupDiagnosis diagnosis) => Output.Json(terminal, new
     {
         Partitions = diagnosis.Partitions.Select(
-            p => new { p.Now.Partition, p.Now.Lag, RecordsWritten = p.Written, RecordsCommitted = p.Committed, Member = p.Now.Owner?.MemberId }),
+            p => new { p.Now.Partition, p.Now.Lag, RecordsWritten = p.Written, RecordsCommitted = p.Committed, Member = p.Now.Owner }),
         diagnosis.Findings,
     });
 

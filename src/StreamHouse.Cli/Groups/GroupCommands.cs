@@ -92,7 +92,7 @@ internal static class GroupCommands
         command.SetAction(async (parse, ct) =>
         {
             await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
-            Task<List<PartitionLag>> MeasureAsync() => PartitionLag.FindAsync(client.Admin, parse.GetValue(name)!, parse.GetValue(topic), ct);
+            Task<List<PartitionLag>> MeasureAsync() => PartitionLag.FindAsync(client.Groups, parse.GetValue(name)!, parse.GetValue(topic), ct);
             if (parse.GetValue(watch))
             {
                 await new LagWatch(terminal, parse.GetValue(output)).RunAsync(

@@ -52,13 +52,21 @@ internal sealed record GroupDiagnosis(IReadOnlyList<PartitionTrend> Partitions, 
             yield break;
         }
 
+        List<PartitionTrend> blocked = trends.FindAll(t => t.StandsStill && t.Now.OpenOffset <= (t.Now.Committed ?? t.Now.Earliest));
+        if (blocked.Count > 0 && group.Members.Count > 0)
+        {
+            yield return $"An open transaction holds the group back in {GroupOutput.Summary([.. blocked.Select(t => t.Now.Partition)])}. "
+                + "'streamctl transaction list' shows it.";
+            trends = [.. trends.Except(blocked)];
+        }
+
         // A slow member reads its partitions in turn. So it may neglect one while it is busy with the backlog of another.
-        HashSet<string?> busy = [.. trends.Where(t => t.Committed > 0 && t.Now.Lag > t.Written).Select(t => t.Now.Owner?.MemberId)];
-        ILookup<bool, PartitionTrend> isStuck = trends.ToLookup(t => t.StandsStill && !busy.Contains(t.Now.Owner?.MemberId));
-        foreach (IGrouping<string?, PartitionLag> stuck in isStuck[true].Select(t => t.Now).GroupBy(p => p.Owner?.MemberId))
+        HashSet<string?> busy = [.. trends.Where(t => t.Committed > 0 && t.Now.Lag > t.Written).Select(t => t.Now.Owner)];
+        ILookup<bool, PartitionTrend> isStuck = trends.ToLookup(t => t.StandsStill && !busy.Contains(t.Now.Owner));
+        foreach (IGrouping<string?, PartitionLag> stuck in isStuck[true].Select(t => t.Now).GroupBy(p => p.Owner))
         {
             string where = GroupOutput.Summary([.. stuck.Select(p => p.Partition)]);
-            yield return stuck.First().Owner is { } owner
+            yield return group.Members.FirstOrDefault(member => member.MemberId == stuck.Key) is { } owner
                 ? $"Member {owner.MemberId} (client {owner.ClientId} on {owner.ClientHost}) owns {where}, but has committed nothing there. "
                     + "It hangs, fails on the record at the committed offset, or commits rarely. Look at its log."
                 : group.Members.Count == 0 ? $"The group has no members, so no consumer reads {where}. Start its consumers."

@@ -69,14 +69,16 @@ internal static class GroupOutput
             ["TOPIC", ">PARTITION", ">COMMITTED", ">LATEST", ">LAG", "MEMBER"],
             rows.Select(row => new[]
             {
-                row.Partition.Topic, Text(row.Partition.Partition), row.Committed is { } at ? Text(at) : "none", Text(row.Latest), Text(row.Lag),
-                row.Owner?.MemberId ?? "none",
+                row.Partition.Topic, Text(row.Partition.Partition), row.Committed is { } at ? Text(at) : "none", Text(row.Latest),
+                Figures.AtLeast(row.Lag, row.IsPartial), row.Owner ?? "none",
             })
-            .Append(["total", "", "", "", Text(rows.Sum(row => row.Lag)), ""]));
+            .Append(["total", "", "", "", TotalOf(rows), ""]));
     }
 
-    public static object JsonOf(PartitionLag row) =>
-        new { row.Partition, row.Committed, row.Earliest, row.Latest, row.Lag, Member = row.Owner?.MemberId };
+    public static string TotalOf(List<PartitionLag> rows) => Figures.AtLeast(rows.Sum(row => row.Lag), rows.Exists(row => row.IsPartial));
+
+    public static object JsonOf(PartitionLag row) => JsonOutput.Join(
+        new { row.Partition, row.Committed, row.Earliest, row.Latest, row.Lag, Member = row.Owner }, row.IsPartial ? new { Partial = true } : null);
 
     public static void WriteReset(Terminal terminal, OutputFormat format, GroupReset plan, bool isDone)
     {

@@ -62,7 +62,7 @@ internal sealed class LagWatch(Terminal terminal, OutputFormat format)
         else
         {
             Output.BeginScreen(terminal, isFirst: _before is null);
-            Output.Text(terminal, string.Create(CultureInfo.InvariantCulture, $"{time}  lag {lag}{Trend(lag, perSecond)}\n"));
+            Output.Text(terminal, $"{time}  lag {GroupOutput.TotalOf(rows)}{(rows.Exists(row => row.IsPartial) ? "" : Trend(lag, perSecond))}\n");
             GroupOutput.WriteLag(terminal, format, rows);
         }
         _before = (now, lag);

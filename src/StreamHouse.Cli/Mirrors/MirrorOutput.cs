@@ -1,6 +1,7 @@
 using System.Globalization;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
+using StreamHouse.Client.Topics;
 using StreamHouse.PlainText;
 
 namespace StreamHouse.Cli.Mirrors;
@@ -57,7 +58,8 @@ internal static class MirrorOutput
         foreach (MirrorInfo mirror in found.Mirrors)
         {
             Fields fields = new Fields().Add("Mirror", mirror.Topic).Add("Source", $"{mirror.Source} at {mirror.Link}")
-                .Add("State", NameOf(mirror.State) + (mirror.IsForced ? " by force" : "")).Add("Lag", LagOf(mirror.LagOffsets, mirror.Lag))
+                .Add("State", NameOf(mirror.State) + (mirror.IsForced ? " by force" : ""))
+                .Add("Lag", LagOf(mirror.LagOffsets, mirror.IsLagPartial, mirror.Lag))
                 .Add("Stray offsets", $"{mirror.StrayOffsets}").Add("Groups", mirror.Groups.Length > 0 ? mirror.Groups : "none")
                 .Add("ACLs", mirror.CopiesAcls ? "follow" : "do not follow").Add("Limit", LimitOf(mirror));
             WritePartitions(terminal, fields, mirror.Problem, mirror.Partitions);
@@ -67,7 +69,7 @@ internal static class MirrorOutput
         {
             Output.Text(terminal, index > 0 ? "\n" : "");
             Fields fields = new Fields().Add("Topic", region.Topic).Add("Region", region.Link).Add("Merge", region.Merge)
-                .Add("State", NameOf(region.State)).Add("Lag", LagOf(region.LagOffsets, region.Lag));
+                .Add("State", NameOf(region.State)).Add("Lag", LagOf(region.LagOffsets, region.IsLagPartial, region.Lag));
             WritePartitions(terminal, fields, region.Problem, region.Partitions);
         }
         if (found.Mirrors.Count + found.Regions.Count == 0)
@@ -84,22 +86,26 @@ internal static class MirrorOutput
     }
 
     private static string[] RowOf(MirrorInfo m) =>
-        [m.Topic, m.Link, m.Source, NameOf(m.State), $"{m.LagOffsets}", SecondsOf(m.Lag), $"{m.StrayOffsets}", m.Problem ?? ""];
+    [
+        m.Topic, m.Link, m.Source, NameOf(m.State), Figures.AtLeast(m.LagOffsets, m.IsLagPartial), SecondsOf(m.Lag), $"{m.StrayOffsets}",
+        m.Problem ?? "",
+    ];
 
     private static string[] RowOf(RegionLinkInfo r) =>
-        [r.Topic, r.Link, r.Merge, NameOf(r.State), $"{r.LagOffsets}", SecondsOf(r.Lag), r.Problem ?? ""];
+        [r.Topic, r.Link, r.Merge, NameOf(r.State), Figures.AtLeast(r.LagOffsets, r.IsLagPartial), SecondsOf(r.Lag), r.Problem ?? ""];
 
     private static string[] RowOf(MirrorPartitionInfo p)
     {
         bool isPromoted = p.State == MirroringState.Promoted;
         return
         [
-            $"{p.Partition}", NameOf(p.State), $"{p.Offset}", IfKnown(p, p.SourceOffset), isPromoted ? "0" : IfKnown(p, p.LagOffsets),
+            $"{p.Partition}", NameOf(p.State), $"{p.Offset}", IfKnown(p, p.SourceOffset), Figures.AtLeast(p.LagOffsets, p.IsLagPartial),
             SecondsOf(p.Lag), isPromoted ? IfKnown(p, p.StrayOffsets) : "0", p.Problem ?? "",
         ];
     }
 
-    private static string LagOf(long offsets, TimeSpan time) => $"{Plural.Of(offsets, "offset")}, {SecondsOf(time)} s";
+    private static string LagOf(long offsets, bool isPartial, TimeSpan time) =>
+        $"{(isPartial ? $"{Figures.AtLeast(offsets, isPartial)} offsets" : Plural.Of(offsets, "offset"))}, {SecondsOf(time)} s";
 
     private static string SecondsOf(TimeSpan time) => time.TotalSeconds.ToString("0.0", CultureInfo.InvariantCulture);
 }

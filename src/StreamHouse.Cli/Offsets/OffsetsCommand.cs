@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
+using StreamHouse.Cli.Groups;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
+using StreamHouse.Client.Topics;
 
 namespace StreamHouse.Cli.Offsets;
 
@@ -46,7 +48,7 @@ internal static class OffsetsCommand
             ReadConsistency consistency = parse.GetValue(linearizable) ? ReadConsistency.Linearizable : ReadConsistency.Strong;
             if (parse.GetValue(group) is { } groupName)
             {
-                WriteGroup(terminal, format, await GroupAsync(client.Admin, groupName, parse.GetValue(topic), consistency, ct));
+                WriteGroup(terminal, format, await GroupAsync(client, groupName, parse.GetValue(topic), consistency, ct));
             }
             else
             {
@@ -69,22 +71,26 @@ internal static class OffsetsCommand
             .Select(p => new PartitionOffsets(p.Key, first.GetValueOrDefault(p.Key), p.Value, at.GetValueOrDefault(p.Key, -1)))];
     }
 
-    private static async Task<List<(GroupOffset Committed, long Next)>> GroupAsync(
-        Admin admin, string group, string? topic, ReadConsistency consistency, CancellationToken ct)
+    private static async Task<List<(PartitionLag Lag, GroupOffset? Commit)>> GroupAsync(
+        StreamHouseClient client, string group, string? topic, ReadConsistency consistency, CancellationToken ct)
     {
-        IReadOnlyList<GroupOffset> committed = await admin.FetchGroupOffsetsAsync(group, topic, ct);
-        if (committed.Count == 0)
+        Dictionary<TopicPartition, GroupOffset> commits =
+            (await client.Admin.FetchGroupOffsetsAsync(group, topic, ct)).ToDictionary(c => new TopicPartition(c.Topic, c.Partition));
+        if (commits.Count == 0)
         {
             throw new CommandException(
-                ExitCode.NotFound,
-                    $"Group {group} has no committed offsets{(topic is null ? "" : $" in {topic}")}.",
-                    await KnownGroupsAsync(admin, ct));
+                ExitCode.NotFound, $"Group {group} has no committed offsets{(topic is null ? "" : $" in {topic}")}.",
+                await KnownGroupsAsync(client.Admin, ct));
         }
-        List<(GroupOffset, long)> rows = [];
-        foreach (IGrouping<string, GroupOffset> ofTopic in committed.GroupBy(c => c.Topic).OrderBy(g => g.Key, StringComparer.Ordinal))
+        List<(PartitionLag, GroupOffset?)> rows = [];
+        foreach (var ofTopic in (await PartitionLag.FindAsync(client.Groups, group, topic, ct)).GroupBy(row => row.Partition.Topic))
         {
-            Dictionary<int, long> next = await ListAsync(admin, ofTopic.Key, OffsetSpec.Latest, consistency, ct);
-            rows.AddRange(ofTopic.OrderBy(c => c.Partition).Select(c => (c, next.GetValueOrDefault(c.Partition, -1))));
+            Dictionary<int, long> ends =
+                consistency == ReadConsistency.Linearizable ? await ListAsync(client.Admin, ofTopic.Key, OffsetSpec.Latest, consistency, ct) : [];
+            rows.AddRange(
+                from row in ofTopic
+                let later = Math.Max(0, ends.GetValueOrDefault(row.Partition.Partition) - row.Latest)
+                select (row with { Latest = row.Latest + later, Lag = row.Lag + later }, commits.GetValueOrDefault(row.Partition)));
         }
         return rows;
     }
@@ -115,26 +121,26 @@ internal static class OffsetsCommand
         ]));
     }
 
-    private static void WriteGroup(Terminal terminal, OutputFormat format, List<(GroupOffset Committed, long Next)> rows)
+    private static void WriteGroup(Terminal terminal, OutputFormat format, List<(PartitionLag Lag, GroupOffset? Commit)> rows)
     {
         if (format == OutputFormat.Json)
         {
             Output.Json(terminal, rows.Select(row => new
             {
-                row.Committed.Topic,
-                row.Committed.Partition,
-                Committed = row.Committed.Offset,
-                Latest = row.Next,
-                Lag = Math.Max(0, row.Next - row.Committed.Offset),
-                row.Committed.Metadata,
-                CommittedAt = TimeText.Format(row.Committed.CommittedMs),
+                row.Lag.Partition.Topic,
+                row.Lag.Partition.Partition,
+                Committed = row.Lag.Committed ?? -1,
+                row.Lag.Latest,
+                row.Lag.Lag,
+                row.Commit?.Metadata,
+                CommittedAt = TimeText.Format(row.Commit?.CommittedMs ?? -1),
             }));
             return;
         }
         Output.Table(terminal, ["TOPIC", ">PARTITION", ">COMMITTED", ">LATEST", ">LAG", "COMMITTED AT"], rows.Select(row => new[]
         {
-            row.Committed.Topic, Text(row.Committed.Partition), Text(row.Committed.Offset), Text(row.Next),
-            Text(Math.Max(0, row.Next - row.Committed.Offset)), TimeText.Format(row.Committed.CommittedMs),
+            row.Lag.Partition.Topic, Text(row.Lag.Partition.Partition), row.Lag.Committed is { } offset ? Text(offset) : "none", Text(row.Lag.Latest),
+            Figures.AtLeast(row.Lag.Lag, row.Lag.IsPartial), TimeText.Format(row.Commit?.CommittedMs ?? -1),
         }));
     }
 

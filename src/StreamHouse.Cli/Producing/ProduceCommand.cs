@@ -87,7 +87,11 @@ internal static class ProduceCommand
             await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct, producers: retries);
             ChosenSchema? ofKeys = await keySchema.FindAsync(parse, client.Schemas, ct);
             ChosenSchema? ofValues = await valueSchema.FindAsync(parse, client.Schemas, ct);
-            SchemaEncoder? encoder = (ofKeys ?? ofValues) is null ? null : new(client.Schemas, ofKeys, ofValues, terminal.Error);
+            SchemaEncoder? encoder = (ofKeys ?? ofValues) is null ? null :
+                new(client.Schemas, ofKeys, ofValues, warning => terminal.Error.WriteLine($"streamctl: warning: {warning}"))
+                {
+                    Refuse = SchemaChoice.Refuse,
+                };
             DeliverySummary summary = new();
             ProducerOptions options = new()
             {

@@ -160,7 +160,8 @@ internal sealed class QueueCommands(GlobalOptions globals, Terminal terminal)
             (int? only, QueueInfo queue) = (parse.GetValue(partition), await client.Queues.DescribeAsync(topic, group, ct));
             long dead = CountDead(queue, only);
             await confirmation.AskAsync(parse, $"This forgets up to {Plural.Of(dead, "dead or expired record")}. No redrive reaches them then.", ct);
-            long records = await client.Queues.DiscardAsync(topic, group, only, parse.GetValue(first), parse.GetValue(last), ct);
+            long records = await client.Queues.DiscardPreviewedAsync(
+                topic, group, only, parse.GetValue(first), parse.GetValue(last), confirmation.LimitTo(parse, dead), ct);
             Report(parse.GetValue(output), new() { ["discarded"] = records }, $"Discarded {Plural.Of(records, "record")}.");
         });
     }

@@ -48,7 +48,8 @@ internal sealed class BranchCommands(GlobalOptions globals, Terminal terminal)
                     + $"{TimeText.Format(plan.Checkpoint.TakenAt)}. "
                     + $"For a while, 'streamctl topic undelete {topic} --as NAME' brings them back.",
                 ct);
-            return await recovery.RestoreTopicAsync(topic, plan.Checkpoint.TakenAt, dryRun: false, ct);
+            return await recovery.Within(confirmation.LimitTo(parse, plan.LaterRecords))
+                .RestoreTopicAsync(topic, plan.Checkpoint.TakenAt, dryRun: false, ct);
         });
     }
 
@@ -62,14 +63,27 @@ internal sealed class BranchCommands(GlobalOptions globals, Terminal terminal)
             HelpName = "ID",
             CustomParser = SharedOptions.ParseId,
         };
+        Confirmation confirmation = new(terminal);
         HelpfulCommand command = new(
             "undelete", "Brings back a recently deleted topic, with its settings and group offsets",
             "streamctl topic undelete orders", "streamctl topic undelete orders --as orders-old")
         {
-            _topic, name, replace, id,
+            _topic, name, replace, id, confirmation.Yes,
         };
-        return WithAction(command, ("Undeleted", "undelete"), (recovery, parse, ct) => recovery.UndeleteTopicAsync(
-            parse.GetValue(_topic)!, parse.GetValue(name), parse.GetValue(id), parse.GetValue(replace), parse.GetValue(_options.DryRun), ct));
+        return WithAction(command, ("Undeleted", "undelete"), async (recovery, parse, ct) =>
+        {
+            (string topic, bool isDryRun) = (parse.GetValue(_topic)!, parse.GetValue(_options.DryRun));
+            if (parse.GetValue(replace) && !isDryRun)
+            {
+                long later = (await UndeleteAsync(dryRun: true)).LaterRecords;
+                await confirmation.AskAsync(parse, later == 0 ? null : $"This deletes the present {topic} with {Plural.Of(later, "record")}.", ct);
+                recovery = recovery.Within(confirmation.LimitTo(parse, later));
+            }
+            return await UndeleteAsync(isDryRun);
+
+            Task<BranchInfo> UndeleteAsync(bool dryRun) =>
+                recovery.UndeleteTopicAsync(topic, parse.GetValue(name), parse.GetValue(id), parse.GetValue(replace), dryRun, ct);
+        });
     }
 
     private HelpfulCommand WithAction(

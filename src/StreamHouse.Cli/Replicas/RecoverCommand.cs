@@ -48,7 +48,7 @@ internal sealed class RecoverCommand(ReplicaAdmin replicas, Terminal terminal, O
 
     private async Task<int> RunAsync(List<TopicPartition> partitions, bool isDryRun, bool isConfirmed, CancellationToken ct)
     {
-        List<RecoveryInfo> plans = await RecoverEachAsync(partitions, isDryRun: true, ct).ToListAsync(ct);
+        List<RecoveryInfo> plans = await RecoverEachAsync(partitions.Select(partition => (partition, 0L)), isDryRun: true, ct).ToListAsync(ct);
         if (isDryRun || plans.Count == 0)
         {
             ReplicaOutput.WriteRecoveries(terminal, format, plans, isExecuted: false);
@@ -64,7 +64,7 @@ internal sealed class RecoverCommand(ReplicaAdmin replicas, Terminal terminal, O
         List<RecoveryInfo> done = [];
         try
         {
-            await foreach (RecoveryInfo recovery in RecoverEachAsync(plans.Select(plan => plan.Partition), isDryRun: false, ct))
+            await foreach (RecoveryInfo recovery in RecoverEachAsync(plans.Select(plan => (plan.Partition, plan.EndOffset)), isDryRun: false, ct))
             {
                 done.Add(recovery);
             }
@@ -78,14 +78,14 @@ internal sealed class RecoverCommand(ReplicaAdmin replicas, Terminal terminal, O
     }
 
     private async IAsyncEnumerable<RecoveryInfo> RecoverEachAsync(
-        IEnumerable<TopicPartition> partitions, bool isDryRun, [EnumeratorCancellation] CancellationToken ct)
+        IEnumerable<(TopicPartition Partition, long EndOffsetMin)> partitions, bool isDryRun, [EnumeratorCancellation] CancellationToken ct)
     {
-        foreach (TopicPartition partition in partitions)
+        foreach ((TopicPartition partition, long endOffsetMin) in partitions)
         {
             RecoveryInfo recovery;
             try
             {
-                recovery = await replicas.RecoverAsync(partition, isDryRun, ct);
+                recovery = await replicas.RecoverAsync(partition, isDryRun, endOffsetMin, ct);
             }
             catch (StreamHouseException e) when (FailureReport.CodeOf(e.Code) is not (ExitCode.Unreachable or ExitCode.NotAllowed))
             {

@@ -49,7 +49,8 @@ internal static class ReplicaCommands
         Argument<string?> scope = PartitionText.Scope();
         Option<OutputFormat> output = Output.Option();
         HelpfulCommand command = new(
-            "elect", "Makes the first replica of quorum partitions their leader", "streamctl partition elect", "streamctl partition elect orders/3")
+            "elect", "Makes the first replica of quorum partitions their leader, and removes their pins",
+            "streamctl partition elect", "streamctl partition elect orders/3")
         {
             scope, output,
         };

@@ -64,7 +64,8 @@ internal static class ReplicaOutput
     private static IEnumerable<string[]> RowsOf(ReplicatedPartition partition) => partition.Replicas.Select(replica => new[]
     {
         partition.Partition.ToString(), NameOf(partition.State), ForeignText.Printable(replica.Agent), ForeignText.Printable(replica.Zone),
-        NameOf(replica.Role), replica.IsInSync ? "yes" : "no", replica.Lag?.ToString(CultureInfo.InvariantCulture) ?? "-",
+        NameOf(replica.Role), replica.Role == PartitionRole.Unknown ? "unknown" : replica.IsInSync ? "yes" : "no",
+        replica.Lag?.ToString(CultureInfo.InvariantCulture) ?? "-",
         replica.IsAdding || replica.IsRemoving ? $"{ChangeOf(replica)} ({NameOf(partition.Step)})" : "",
     });
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
+using StreamHouse.Client.Topics;
 
 namespace StreamHouse.Cli.Security;
 
@@ -53,6 +54,9 @@ internal static class AclCommands
         command.Check(
             parse => Resources(parse).Any(r => r.Name.EndsWith('*') && (r.Name != "*" || parse.GetValue(prefix))),
             "A * cannot be part of a name. Use * alone for all names, or pass the beginning of the names with --prefix.");
+        command.Check(
+            parse => verb == "add" && !(parse.GetValue(topics) ?? []).All(UserRights.MayNameTopics),
+            $"{UserRights.TopicRule} Repeat --topic for several topics.");
         return command.Does(globals, (parse, security, ct) => change(
             security,
             [

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using StreamHouse.Cli.Shell;
 using StreamHouse.Client;
+using StreamHouse.Client.Topics;
 using StreamHouse.PlainText;
 
 namespace StreamHouse.Cli.Security;
@@ -25,13 +26,14 @@ internal static class UserCommands
     private static HelpfulCommand Add(GlobalOptions globals, Terminal terminal)
     {
         Argument<string> name = Name();
-        HelpfulCommand command = new("add", $"Adds a user without rights. {HowToPass}", "streamctl user add alice") { name };
+        HelpfulCommand command = new("add", $"Adds a user. ACLs give it rights. {HowToPass}", "streamctl user add alice") { name };
         return command.Does(globals, async (parse, security, ct) =>
         {
             string user = parse.GetValue(name)!;
             bool hasLogins = (await security.WhoAmIAsync(ct)).ServerHasLogins;
             await security.AddUserAsync(user, await ReadPasswordAsync(terminal, user, ct), ct);
-            Output.Line(terminal, $"Added the user {user}. Give it rights with 'streamctl acl add'.");
+            string rights = (hasLogins ? await UserRights.DescribeAsync(security, user, ct) : null) ?? "Give it rights with 'streamctl acl add'.";
+            Output.Line(terminal, $"Added the user {user}. {rights}");
             if (!hasLogins)
             {
                 terminal.Error.WriteLine("streamctl: warning: the server has no logins, so anyone may do everything. Start it with --create-admin.");

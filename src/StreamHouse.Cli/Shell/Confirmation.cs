@@ -14,6 +14,9 @@ internal sealed class Confirmation(Terminal terminal)
 
     public bool CanAsk => terminal.IsInputInteractive && (terminal.IsErrorInteractive || terminal.IsOutputInteractive);
 
+    /// <summary>Returns the most records that the step may affect: those that a person has seen. Null for a script, and with <c>--yes</c>.</summary>
+    public long? LimitTo(ParseResult parse, long? previewed) => CanAsk && !parse.GetValue(Yes) ? previewed : null;
+
     /// <param name="parse">The command line.</param>
     /// <param name="loss">What is deleted. Null if nothing is.</param>
     /// <exception cref="CommandException">The person has not agreed.</exception>

@@ -78,6 +78,7 @@ internal readonly record struct FailureReport(int ExitCode, string Message, stri
         StreamHouseErrorCode.KeyMoved => "Leave out --partition, --partitioner and --keep-partitions.",
         StreamHouseErrorCode.LinkFailed => "Check the other cluster, and this server's settings Links:NAME. Then try again.",
         StreamHouseErrorCode.GroupNotFound => "List the groups with 'streamctl group list'.",
+        StreamHouseErrorCode.OffsetsChanged => "Run the command again to see a new preview.",
         StreamHouseErrorCode.GroupNotEmpty => "Stop the group's members first.",
         StreamHouseErrorCode.TopicAlreadyExists => "Choose another name, or pass --if-not-exists.",
         StreamHouseErrorCode.Unauthenticated => "Log in with --user or --token-file, or store a login with 'streamctl context add'.",

@@ -223,10 +223,11 @@ internal static class TopicCommands
         {
             await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
             List<string> losses = [];
+            Dictionary<string, long?> counts = [];
             foreach (string name in parse.GetValue(names)!.Distinct())
             {
                 await DeletedTopics.NameBranchesAsync(client, name, terminal, ct);
-                if (await Losses.CountAsync(client.Admin, name, ct) is not 0 and var records)
+                if ((counts[name] = await Losses.CountAsync(client.Admin, name, ct)) is not 0 and var records)
                 {
                     losses.Add($"{Losses.Describe(records)} of {name}");
                 }
@@ -236,7 +237,8 @@ internal static class TopicCommands
             sentences.AddRange(parse.GetValue(names)!.Distinct().SelectMany(name => QueueLosses.OfDeletion(queues, name)));
             await confirmation.AskAsync(parse, sentences.Count > 0 ? string.Join(' ', sentences) : null, ct);
             Deletions deletions = new("topic", isDryRun: false, parse.GetValue(ifExists) ? StreamHouseErrorCode.UnknownTopic : null);
-            await deletions.RunAsync(parse.GetValue(names)!, name => client.Admin.DeleteTopicAsync(name, ct), ct);
+            await deletions.RunAsync(
+                parse.GetValue(names)!, name => client.Admin.DeletePreviewedAsync(name, confirmation.LimitTo(parse, counts[name]), ct), ct);
             int exitCode = deletions.Write(terminal, parse.GetValue(output));
             await DeletedTopics.OfferUndeleteAsync(client, sentences.Count > 0 ? deletions.Deleted : [], terminal, ct);
             return exitCode;

@@ -34,7 +34,10 @@ internal static class ClusterConversions
 
     public static ReplicaPage ToReplicas(ListReplicasResponse page) => new(
         [.. page.Partitions.Select(ToReplicated)], page.Total,
-        new ReplicaCounts(page.Counts.Partitions, page.Counts.UnderReplicated, page.Counts.Migrating, page.Counts.Offline), page.Agents);
+        new ReplicaCounts(page.Counts.Partitions, page.Counts.UnderReplicated, page.Counts.Migrating, page.Counts.Offline), page.Agents)
+    {
+        IsOld = page.IsOld,
+    };
 
     public static LeaderElection ToElection(ElectLeadersResponse.Types.Election election) =>
         new(ToPartition(election.Partition), election.Error is { } error ? ErrorMapping.ToException(error) : null);

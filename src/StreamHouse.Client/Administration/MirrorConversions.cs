@@ -51,6 +51,7 @@ internal static class MirrorConversions
             CopiesAcls = mirror.Acls,
             BytesPerSecond = mirror.BytesPerSecond,
             IsForced = mirror.IsForced,
+            IsPromoting = mirror.IsPromoting,
             Warnings = [.. mirror.Warnings],
             LagOffsets = mirror.LagOffsets,
             Lag = TimeSpan.FromSeconds(mirror.LagSeconds),

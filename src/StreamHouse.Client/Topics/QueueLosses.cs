@@ -12,7 +12,9 @@ internal static class QueueLosses
         "A record is out of reach if its topic has lost it and no letter has its copy, or if it is older than the dead ranges that a queue tracks. "
         + "To run those older ones, create a queue on their letters.";
 
-    private const string LettersName = "errors.deadletterqueue.topic.name";
+    /// <summary>The setting with the topic of a queue's letters.</summary>
+    public const string LettersName = "errors.deadletterqueue.topic.name";
+
     private const string CopiesName = "errors.deadletterqueue.copy.record.enable";
     private const string DelayMaxName = "streamhouse.delay.max.ms";
     private const int NamedMax = 10;

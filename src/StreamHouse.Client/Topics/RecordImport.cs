@@ -12,6 +12,9 @@ namespace StreamHouse.Client.Topics;
 /// </summary>
 internal sealed class RecordImport : IAsyncDisposable
 {
+    /// <summary>The lines between two reports of progress.</summary>
+    public const int ReportLines = 5000;
+
     private readonly Producer _producer;
     private readonly string _topic;
     private readonly TopicLimits _limits;
@@ -34,11 +37,17 @@ internal sealed class RecordImport : IAsyncDisposable
     /// <summary>Whether exported records go to the partitions that they came from.</summary>
     public bool KeepsPartitions { get; init; }
 
+    /// <summary>The line that is being read. After a failure or a cancellation, the first line that may be missing from the topic.</summary>
+    public long Line => _line;
+
     /// <summary>The records so far. Any thread may read it.</summary>
     public long Sent => Volatile.Read(ref _sent);
 
     /// <summary>The acknowledged records.</summary>
     public long Written => Volatile.Read(ref _written);
+
+    /// <summary>Whether no record has failed on its way. The topic then has exactly the lines before <see cref="Line"/>.</summary>
+    public bool HasWrittenAllSent => !_hasFailed && Sent == Written;
 
     /// <summary>Says where a failed import has stopped, and what is in the topic.</summary>
     public string Outcome => (_line > 0 ? $"The import stopped at line {_line}. " : "") + $"{Were(Written, "record")} written."
@@ -77,12 +86,19 @@ internal sealed class RecordImport : IAsyncDisposable
     });
 
     /// <summary>Writes records that are parsed already: one for each line, and null for a blank line.</summary>
-    public Task RunAsync(IAsyncEnumerable<IncomingRecord?> records) => UntilFlushedAsync(async () =>
+    /// <param name="firstLine">The number of the first line.</param>
+    /// <param name="onWritten">Is called now and then, when all lines before <see cref="Line"/> are acknowledged.</param>
+    public Task RunAsync(IAsyncEnumerable<IncomingRecord?> records, long firstLine = 1, Func<Task>? onWritten = null) => UntilFlushedAsync(async () =>
     {
         IAsyncEnumerator<IncomingRecord?> lines = records.GetAsyncEnumerator();
         await using ConfiguredAsyncDisposable closing = lines.OffContext();
-        for (_line = 1; !_hasFailed && await lines.MoveNextAsync().OffContext(); _line++)
+        for (_line = firstLine; !_hasFailed && await lines.MoveNextAsync().OffContext(); _line++)
         {
+            if (onWritten is not null && _line % ReportLines == 0)
+            {
+                await _producer.FlushAsync().OffContext();
+                await onWritten().OffContext();
+            }
             await AddAsync(lines.Current).OffContext();
         }
     });

@@ -20,6 +20,9 @@ public sealed record AssignmentQuery(
     private const int PageSizeDefault = 1000;
     private const int PageSizeMax = 10_000;
 
+    /// <summary>Selects topics by their names.</summary>
+    public Predicate<string> Selects { get; init; } = static _ => true;
+
     /// <exception cref="BrokerException">The agent does not run, or the page's size or token is invalid.</exception>
     internal AssignmentPage Apply(IEnumerable<PartitionAssignment> all, IReadOnlyList<ClusterNode> running)
     {
@@ -41,7 +44,7 @@ public sealed record AssignmentQuery(
 
     private bool Matches(PartitionAssignment assignment) =>
         (Topic is null || assignment.Partition.Topic == Topic) && (State is null || assignment.State == State)
-        && (Agent is null || assignment.Leader == Agent || assignment.Target == Agent);
+        && (Agent is null || assignment.Leader == Agent || assignment.Target == Agent) && Selects(assignment.Partition.Topic);
 
     private static Client.TopicPartition Parse(string token) =>
         token.Split(':') is [string topic, string number] && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out int partition)

@@ -20,6 +20,9 @@ public interface ICluster
     /// </summary>
     bool HasSteppedAside => false;
 
+    /// <summary>Whether the view may be outdated, because this server has failed to confirm it for some seconds. Reads memory only.</summary>
+    bool IsViewOld => false;
+
     /// <summary>Whether a server runs a version before 0.7.</summary>
     bool HasOlderServers => View?.Nodes.Any(ClusterNode.IsOlder) == true;
 

@@ -1,3 +1,4 @@
+using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 
 namespace StreamHouse.Contracts.Queues;
@@ -36,4 +37,8 @@ public sealed record QueueStatus(string Group, TopicDescription Topic, IReadOnly
 
     /// <summary>The records of all partitions.</summary>
     public QueueCounts Counts => Partitions.Aggregate(default(QueueCounts), static (sum, partition) => sum.Plus(partition.Counts));
+
+    /// <summary>Lists where the group stands in each partition.</summary>
+    public IEnumerable<GroupPosition> ListPositions() =>
+        Partitions.Select(p => new GroupPosition(Group, new(Topic.Id, p.Partition), p.EndOffset) { Unfinished = p.Counts.Lag() });
 }

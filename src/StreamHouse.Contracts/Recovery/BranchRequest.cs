@@ -31,6 +31,9 @@ public sealed record BranchRequest(BranchKind Kind, string Source, string Name)
     /// <summary>Whether a present topic with the original's name is deleted in the same step. A restore always does that.</summary>
     public bool Replaces { get => field || Kind == BranchKind.Restore; init; }
 
+    /// <summary>Refuses to replace a topic with more <see cref="BranchResult.LaterRecords"/>. Null accepts any number.</summary>
+    public long? LaterRecordsMax { get; init; }
+
     /// <summary>Whether only to plan.</summary>
     public bool IsDryRun { get; init; }
 

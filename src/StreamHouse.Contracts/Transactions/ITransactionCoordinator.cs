@@ -76,7 +76,7 @@ public interface ITransactionCoordinator
     Task<TransactionDescription?> DescribeAsync(string transactionalId, CancellationToken ct);
 
     /// <summary>Lists the ids that this process coordinates, without their partitions. An API server lists all. Ordered by id.</summary>
-    Task<IReadOnlyList<TransactionDescription>> ListAsync(CancellationToken ct);
+    Task<IReadOnlyList<TransactionDescription>> ListAsync(CancellationToken ct, bool onlyUnfinished = false);
 
     /// <summary>The shard whose leader coordinates an id. See <see cref="IGroupCoordinator.ShardOf"/>.</summary>
     TopicPartition? ShardOf(string transactionalId);

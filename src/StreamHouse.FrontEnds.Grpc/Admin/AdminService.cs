@@ -111,7 +111,8 @@ internal sealed class AdminService(IBroker broker, ServerIdentity identity, Time
 
     public override async Task<DeleteTopicResponse> DeleteTopic(DeleteTopicRequest request, ServerCallContext context)
     {
-        await Changes(context).DeleteTopicAsync(await broker.RequireAsync(request.Topic), context.CancellationToken);
+        await Changes(context).DeleteTopicAsync(
+            await broker.RequireAsync(request.Topic), request.HasRecordsMax ? request.RecordsMax : null, context.CancellationToken);
         return new DeleteTopicResponse();
     }
 

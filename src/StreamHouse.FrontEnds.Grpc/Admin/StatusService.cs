@@ -20,7 +20,7 @@ internal sealed class StatusService(IBroker broker, ServerIdentity identity, Tim
         if (!caller.May(RightTo.Monitor))
         {
             GetStatusResponse health = new();
-            await AddStoredAsync(health, withUsage: false, ct);
+            await AddStoredAsync(health, caller, withUsage: false, ct);
             return new GetStatusResponse { Zone = broker.Server.Zones.Zone, IsUnavailable = health.IsUnavailable };
         }
         BrokerStatus status = broker.Server.Status;
@@ -50,12 +50,12 @@ internal sealed class StatusService(IBroker broker, ServerIdentity identity, Tim
         }));
         response.Warnings.AddRange(identity.Warnings);
         response.Warnings.AddRange(Reminders.List(broker.Topics, caller));
-        await AddStoredAsync(response, withUsage: !request.WithoutUsage, ct);
+        await AddStoredAsync(response, caller, withUsage: !request.WithoutUsage, ct);
         return response;
     }
 
     /// <summary>Adds what only the stores know. If they do not respond, their fault is added instead.</summary>
-    private async Task AddStoredAsync(GetStatusResponse response, bool withUsage, CancellationToken ct)
+    private async Task AddStoredAsync(GetStatusResponse response, Caller caller, bool withUsage, CancellationToken ct)
     {
         using CancellationTokenSource timeout = new(CheckTimeout, clock);
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
@@ -78,7 +78,7 @@ internal sealed class StatusService(IBroker broker, ServerIdentity identity, Tim
             {
                 Groups = usage.Groups,
                 Lag = usage.Lag.Records,
-                SlowestGroup = usage.Lag.SlowestGroup ?? "",
+                SlowestGroup = usage.Lag.SlowestGroup is not { } group ? "" : caller.May(Right.DescribeGroup, group) ? group : "a hidden group",
                 SlowestLag = usage.Lag.SlowestRecords,
             };
         }

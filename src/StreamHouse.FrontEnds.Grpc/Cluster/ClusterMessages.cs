@@ -9,7 +9,7 @@ namespace StreamHouse.FrontEnds.Grpc.Cluster;
 /// <summary>Converts reports about the cluster to gRPC messages.</summary>
 internal static class ClusterMessages
 {
-    public static Agent Of(AgentReport agent, bool withPartitions)
+    public static Agent Of(AgentReport agent, IEnumerable<Client.TopicPartition> led)
     {
         Agent message = new()
         {
@@ -31,7 +31,7 @@ internal static class ClusterMessages
         {
             message.Addresses.Add(listener, address);
         }
-        message.Led.AddRange(withPartitions ? agent.Partitions.Select(AnswerMessages.ToMessage) : []);
+        message.Led.AddRange(led.Select(AnswerMessages.ToMessage));
         return message;
     }
 
@@ -39,7 +39,7 @@ internal static class ClusterMessages
     {
         Kind = change.Kind.ToMessage(),
         TimeMs = change.Time.ToUnixTimeMilliseconds(),
-        Agent = Of(change.Agent, withPartitions: false),
+        Agent = Of(change.Agent, led: []),
     };
 
     /// <summary>Returns the state that a request selects, or null for all.</summary>

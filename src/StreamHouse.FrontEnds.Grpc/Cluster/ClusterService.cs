@@ -20,16 +20,17 @@ internal sealed class ClusterService(IBroker broker, IHostApplicationLifetime li
 {
     public override async Task<DescribeClusterResponse> Describe(DescribeClusterRequest request, ServerCallContext context)
     {
-        ClusterReport report = await broker.Cluster.Admin.DescribeAsync(context.CancellationToken);
+        CheckedCluster cluster = new(broker, context.Caller());
+        ClusterReport report = await cluster.DescribeAsync(context.CancellationToken);
         if (request.AddressesOnly)
         {
-            IEnumerable<Agent> agents = report.Agents.Select(a => ClusterMessages.Of(a, withPartitions: false));
+            IEnumerable<Agent> agents = report.Agents.Select(a => ClusterMessages.Of(a, led: []));
             return new DescribeClusterResponse { Agents = { agents.Select(a => new Agent { State = a.State, Addresses = { a.Addresses } }) } };
         }
         DescribeClusterResponse response = new() { Partitions = report.Partitions };
-        response.Agents.AddRange(request.AgentId.Length > 0
-            ? [ClusterMessages.Of(report.Require(request.AgentId), withPartitions: true)]
-            : report.Agents.Select(a => ClusterMessages.Of(a, withPartitions: false)));
+        AgentReport? one = request.AgentId.Length > 0 ? report.Require(request.AgentId) : null;
+        response.Agents.AddRange(
+            one is null ? report.Agents.Select(a => ClusterMessages.Of(a, led: [])) : [ClusterMessages.Of(one, cluster.ListLed(one))]);
         response.Leaderless.AddRange(report.Leaderless.Select(AnswerMessages.ToMessage));
         return response;
     }
@@ -39,7 +40,7 @@ internal sealed class ClusterService(IBroker broker, IHostApplicationLifetime li
         AssignmentQuery query = new(
             request.Topic.Length > 0 ? (await broker.RequireAsync(request.Topic)).Name : null, NullIfEmpty(request.AgentId),
             ClusterMessages.FilterOf(request.State), request.PageSize == 0 ? null : request.PageSize, NullIfEmpty(request.PageToken));
-        AssignmentPage page = await broker.Cluster.Admin.ListAssignmentsAsync(query, context.CancellationToken);
+        AssignmentPage page = await new CheckedCluster(broker, context.Caller()).ListAssignmentsAsync(query, request.Search, context.CancellationToken);
         return new ListAssignmentsResponse
         {
             Assignments = { page.Assignments.Select(AnswerMessages.ToMessage) }, NextPageToken = page.NextPageToken ?? "",
@@ -117,13 +118,14 @@ internal sealed class ClusterService(IBroker broker, IHostApplicationLifetime li
     }
 
     public override async Task<ListNodesResponse> ListNodes(ListNodesRequest request, ServerCallContext context) =>
-        AnswerMessages.ToMessage(await RaftNodes.ListAsync(broker, nodes, context.CancellationToken));
+        AnswerMessages.ToMessage(await RaftNodes.ListAsync(broker, context.Caller(), nodes, context.CancellationToken));
 
-    public override async Task<CheckNodesResponse> CheckNodes(CheckNodesRequest request, ServerCallContext context) => new()
+    public override async Task<CheckNodesResponse> CheckNodes(CheckNodesRequest request, ServerCallContext context)
     {
-        Nodes = { (await broker.Cluster.CheckNodesAsync(nodes, NullIfEmpty(request.Name), context.CancellationToken))
-            .Select(AnswerMessages.ToMessage) },
-    };
+        IReadOnlyList<Client.NodeCheck> checks =
+            await new CheckedCluster(broker, context.Caller()).CheckNodesAsync(nodes, NullIfEmpty(request.Name), context.CancellationToken);
+        return new CheckNodesResponse { Nodes = { checks.Select(AnswerMessages.ToMessage) } };
+    }
 
     public override async Task<JoinNodeResponse> JoinNode(JoinNodeRequest request, ServerCallContext context)
     {

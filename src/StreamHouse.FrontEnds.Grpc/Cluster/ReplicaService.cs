@@ -21,7 +21,8 @@ internal sealed class ReplicaService(IBroker broker) : Rpc.V1.ReplicaService.Rep
             ? (ReplicaFilter)request.Filter
             : throw new BrokerException(BrokerErrorCode.InvalidRequest, $"This server knows no filter {request.Filter}.");
         return AnswerMessages.ToMessage(await ReplicaBrowser.ListAsync(
-            broker, await ScopeAsync(request.Topic, request.HasPartition ? request.Partition : null), filter,
+            broker, await ScopeAsync(request.Topic, request.HasPartition ? request.Partition : null),
+            new CheckedCluster(broker, context.Caller()).Select(request.Search), filter,
             Page.Of(request.Skip, request.HasLimit ? request.Limit : null), context.CancellationToken));
     }
 
@@ -52,7 +53,7 @@ internal sealed class ReplicaService(IBroker broker) : Rpc.V1.ReplicaService.Rep
 
     public override async Task<RecoverPartitionResponse> RecoverPartition(RecoverPartitionRequest request, ServerCallContext context) =>
         AnswerMessages.ToMessage(await Changes(context).RecoverAsync(
-            await broker.RequireAsync(request.Topic), request.Partition, dryRun: !request.Execute, context.CancellationToken));
+            await broker.RequireAsync(request.Topic), request.Partition, dryRun: !request.Execute, request.EndOffsetMin, context.CancellationToken));
 
     private static ElectLeadersResponse.Types.Election ToMessage(Election election) => new()
     {

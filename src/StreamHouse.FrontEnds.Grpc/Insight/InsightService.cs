@@ -26,12 +26,12 @@ internal sealed class InsightService(FleetInsight insight) : Rpc.V1.InsightServi
 
     public override async Task<GetLatencyResponse> GetLatency(GetLatencyRequest request, ServerCallContext context) =>
         AnswerMessages.ToMessage(await insight.ReadLatencyAsync(
-            NullIfZero(request.Minutes), request.HasDurability ? FilterOf(request.Durability) : null, context.CancellationToken));
+            context.Caller(), NullIfZero(request.Minutes), request.HasDurability ? FilterOf(request.Durability) : null, context.CancellationToken));
 
     public override async Task<GetTimelineResponse> GetTimeline(GetTimelineRequest request, ServerCallContext context)
     {
         (DateTimeOffset since, IReadOnlyList<TimelineEvent> events) =
-            await insight.ReadTimelineAsync(NullIfZero(request.Limit), context.CancellationToken);
+            await insight.ReadTimelineAsync(context.Caller(), NullIfZero(request.Limit), context.CancellationToken);
         return new GetTimelineResponse { SinceMs = since.ToUnixTimeMilliseconds(), Events = { events.Select(AnswerMessages.ToMessage) } };
     }
 

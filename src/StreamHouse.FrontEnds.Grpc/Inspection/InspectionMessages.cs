@@ -1,4 +1,3 @@
-using StreamHouse.Contracts.Partitions;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.FrontEnds.Grpc.Admin;
 using StreamHouse.FrontEnds.Grpc.Groups;
@@ -19,13 +18,6 @@ internal static class InspectionMessages
         }
         return message;
     }
-
-    public static ListLogEndsResponse.Types.Entry Of((string Topic, PartitionStatus[] Logs) ends) => new()
-    {
-        Topic = ends.Topic,
-        LogStartOffsets = { ends.Logs.Select(static log => log.LogStartOffset) },
-        HighWatermarks = { ends.Logs.Select(static log => log.HighWatermark) },
-    };
 
     public static TopicCleanup CleanupOf(TopicConfig config)
     {
@@ -48,6 +40,7 @@ internal static class InspectionMessages
         State = GroupOffsetService.StateOf(found.Group.State),
         Members = found.Members,
         Lag = found.Lag,
+        IsPartial = found.IsPartial,
         History = new() { TimesMs = { found.History.TimesMs }, Lags = { found.History.Total } },
     };
 }

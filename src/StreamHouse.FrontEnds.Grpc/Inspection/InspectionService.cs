@@ -53,11 +53,6 @@ internal sealed class InspectionService(IBroker broker, TimeProvider clock, Flee
         };
     }
 
-    public override async Task<ListLogEndsResponse> ListLogEnds(ListLogEndsRequest request, ServerCallContext context) => new()
-    {
-        Topics = { (await _topics.ReadEndsAsync(context.Caller(), request.Topics, context.CancellationToken)).Select(InspectionMessages.Of) },
-    };
-
     public override async Task<ListTopicSettingsResponse> ListTopicSettings(ListTopicSettingsRequest request, ServerCallContext context) =>
         new() { Settings = { TopicBrowser.ListSettings(await broker.RequireAsync(request.Topic)).Select(AnswerMessages.ToMessage) } };
 
@@ -98,8 +93,8 @@ internal sealed class InspectionService(IBroker broker, TimeProvider clock, Flee
     public override async Task<GetGroupLagResponse> GetGroupLag(GetGroupLagRequest request, ServerCallContext context)
     {
         LagQuery query = new(
-            request.HasTopic ? (await broker.RequireAsync(request.Topic)).Name : null, request.ByLag, HasHistory: true,
-            PageOf(request.Page, GroupBrowser.RowsMax));
+            request.HasTopic ? (await broker.RequireAsync(request.Topic)).Name : null, request.ByLag, HasHistory: !request.WithoutHistory,
+            PageOf(request.Page, request.WithoutHistory ? GroupBrowser.PlainRowsMax : GroupBrowser.RowsMax));
         return AnswerMessages.ToMessage(
             await new GroupBrowser(broker, context.Caller()).MeasureLagAsync(request.Group, query, context.CancellationToken));
     }

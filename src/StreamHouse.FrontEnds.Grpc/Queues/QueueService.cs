@@ -84,7 +84,7 @@ internal sealed class QueueService(IBroker broker, ConsumeOptions options, Respo
 
     public override async Task<RedriveQueueResponse> RedriveQueue(RedriveQueueRequest request, ServerCallContext context)
     {
-        RedriveOutcome outcome = await For(context).RedriveAsync(
+        RedriveOutcome outcome = await For(context, request.HasRecordsMax ? request.RecordsMax : null).RedriveAsync(
             request.Group, await broker.RequireAsync(request.Topic), request.HasPartition ? request.Partition : null,
             request.HasFirstOffset ? request.FirstOffset : null, request.HasLastOffset ? request.LastOffset : null, context.CancellationToken);
         return new RedriveQueueResponse { Records = outcome.Redriven, StillDead = outcome.StillDead, Warning = outcome.Warning ?? "" };
@@ -92,7 +92,7 @@ internal sealed class QueueService(IBroker broker, ConsumeOptions options, Respo
 
     public override async Task<DiscardDeadRecordsResponse> DiscardDeadRecords(DiscardDeadRecordsRequest request, ServerCallContext context) => new()
     {
-        Records = await For(context).DiscardAsync(
+        Records = await For(context, request.HasRecordsMax ? request.RecordsMax : null).DiscardAsync(
             request.Group, await broker.RequireAsync(request.Topic), request.HasPartition ? request.Partition : null,
             request.HasFirstOffset ? request.FirstOffset : null, request.HasLastOffset ? request.LastOffset : null, context.CancellationToken),
     };
@@ -120,5 +120,5 @@ internal sealed class QueueService(IBroker broker, ConsumeOptions options, Respo
     private async Task<QueueDescription> DescribeAsync(string group, TopicDescription topic, ServerCallContext context) =>
         QueueDescriptions.Of(await For(context).DescribeAsync(group, topic, context.CancellationToken), For(context).SettingsOf(group));
 
-    private CheckedQueues For(ServerCallContext context) => new(broker, context.Caller());
+    private CheckedQueues For(ServerCallContext context, long? deadMax = null) => new(broker, context.Caller()) { DeadMax = deadMax };
 }

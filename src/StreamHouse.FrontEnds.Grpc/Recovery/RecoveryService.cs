@@ -27,6 +27,7 @@ internal sealed class RecoveryService(IBroker broker) : Rpc.V1.RecoveryService.R
             DeletedId = request.HasDeletedId ? CheckedRecovery.ParseId(request.DeletedId) : null,
             IsDryRun = request.DryRun,
             Replaces = request.Replace,
+            LaterRecordsMax = request.HasLaterRecordsMax ? request.LaterRecordsMax : null,
         };
         return (await For(context).BranchAsync(branch, request.Groups, context.CancellationToken)).ToMessage();
     }

@@ -98,7 +98,7 @@ internal sealed class RequestRights(IBroker broker) : Interceptor
 
         // Lists leave out what the caller may not see.
         ListTopicsRequest or ListConsumerGroupsRequest or ListTransactionsRequest or GetTopicRatesRequest => [],
-        SearchTopicsRequest or SearchGroupsRequest or ListLogEndsRequest => [],
+        SearchTopicsRequest or SearchGroupsRequest => [],
 
         // CheckedRecovery demands the further rights of a branch, and a super user for backups.
         ListCheckpointsRequest => [new(RightTo.ListCheckpoints)],

@@ -73,7 +73,7 @@ internal sealed class TransactionService(IBroker broker) : Rpc.V1.TransactionSer
     public override async Task<ListTransactionsResponse> List(ListTransactionsRequest request, ServerCallContext context)
     {
         Caller caller = context.Caller();
-        IReadOnlyList<TransactionDescription> all = await broker.Transactions.ListAsync(context.CancellationToken);
+        IReadOnlyList<TransactionDescription> all = await broker.Transactions.ListAsync(context.CancellationToken, request.OnlyUnfinished);
         return new ListTransactionsResponse
         {
             IsComplete = broker.Server.ForwardsAll,

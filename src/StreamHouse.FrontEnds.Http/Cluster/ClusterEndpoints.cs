@@ -2,7 +2,9 @@ using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.FrontEnds.Http.Requests;
+using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Rights;
+using StreamHouse.Services.Security.Web;
 
 namespace StreamHouse.FrontEnds.Http.Cluster;
 
@@ -46,9 +48,9 @@ internal static class ClusterEndpoints
         ReplicaEndpoints.Map(api);
     }
 
-    private static async Task<IResult> DescribeAsync(IBroker broker, CancellationToken ct)
+    private static async Task<IResult> DescribeAsync(HttpContext context, IBroker broker, CancellationToken ct)
     {
-        ClusterReport report = await broker.Cluster.Admin.DescribeAsync(ct);
+        ClusterReport report = await new CheckedCluster(broker, context.Caller()).DescribeAsync(ct);
         ClusterDetails details = new(
             broker.Server.Status.ClusterId, [.. report.Agents.Select(AgentDetails.Of)], report.Partitions, report.Leaderless);
         return ApiJson.Answer(details);
@@ -57,10 +59,10 @@ internal static class ClusterEndpoints
     private static async Task<IResult> ListAgentsAsync(IBroker broker, CancellationToken ct) =>
         ApiJson.Answer(new AgentList([.. (await broker.Cluster.Admin.DescribeAsync(ct)).Agents.Select(AgentDetails.Of)]));
 
-    private static async Task<IResult> DescribeAgentAsync(string agent, IBroker broker, CancellationToken ct)
+    private static async Task<IResult> DescribeAgentAsync(string agent, HttpContext context, IBroker broker, CancellationToken ct)
     {
         AgentReport report = (await broker.Cluster.Admin.DescribeAsync(ct)).Require(agent);
-        return ApiJson.Answer(AgentDetails.Of(report) with { Led = report.Partitions });
+        return ApiJson.Answer(AgentDetails.Of(report) with { Led = [.. new CheckedCluster(broker, context.Caller()).ListLed(report)] });
     }
 
     private static async Task<IResult> DrainAsync(string agent, bool draining, HttpContext context)
@@ -70,10 +72,10 @@ internal static class ClusterEndpoints
     }
 
     private static async Task<IResult> ListAssignmentsAsync(
-        string? topic, string? agent, string? state, int? limit, string? page, IBroker broker, CancellationToken ct)
+        string? topic, string? agent, string? state, int? limit, string? page, HttpContext context, IBroker broker, CancellationToken ct)
     {
         AssignmentQuery query = new(topic is null ? null : broker.RequireTopic(topic).Name, agent, StateOf(state), limit, page);
-        AssignmentPage found = await broker.Cluster.Admin.ListAssignmentsAsync(query, ct);
+        AssignmentPage found = await new CheckedCluster(broker, context.Caller()).ListAssignmentsAsync(query, search: "", ct);
         AssignmentList list = new([.. found.Assignments.Select(AssignmentDetails.Of)], found.NextPageToken);
         return ApiJson.Answer(list);
     }

@@ -5,7 +5,9 @@ using StreamHouse.Contracts.Cluster;
 using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.Services.Messages;
 using StreamHouse.Services.Nodes;
+using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Rights;
+using StreamHouse.Services.Security.Web;
 
 namespace StreamHouse.FrontEnds.Http.Cluster;
 
@@ -31,7 +33,7 @@ internal static class NodeEndpoints
     }
 
     private static async Task<IResult> ListAsync(HttpContext context, IBroker broker, CancellationToken ct) =>
-        ApiJson.Answer(NodeConversions.ToNodes(AnswerMessages.ToMessage(await RaftNodes.ListAsync(broker, NodesOf(context), ct))));
+        ApiJson.Answer(NodeConversions.ToNodes(AnswerMessages.ToMessage(await RaftNodes.ListAsync(broker, context.Caller(), NodesOf(context), ct))));
 
     private static async Task<IResult> CheckAsync(string node, int? waitMs, bool? restart, HttpContext context, IBroker broker, CancellationToken ct)
     {
@@ -43,7 +45,7 @@ internal static class NodeEndpoints
         CancellationToken stopping = context.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
         for (long began = clock.GetTimestamp(); ; await Task.Delay(CheckInterval, clock, ct))
         {
-            NodeCheck verdict = (await broker.Cluster.CheckNodesAsync(NodesOf(context), node, ct))[0];
+            NodeCheck verdict = (await new CheckedCluster(broker, context.Caller()).CheckNodesAsync(NodesOf(context), node, ct))[0];
             if ((restart == true ? verdict.MayStop : verdict.MayWipe) || stopping.IsCancellationRequested
                 || clock.GetElapsedTime(began).TotalMilliseconds >= (waitMs ?? 0))
             {

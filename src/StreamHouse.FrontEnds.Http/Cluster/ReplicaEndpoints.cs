@@ -6,7 +6,9 @@ using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.Services.Inspection;
 using StreamHouse.Services.Replicas;
 using StreamHouse.Services.Routing;
+using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Rights;
+using StreamHouse.Services.Security.Web;
 
 namespace StreamHouse.FrontEnds.Http.Cluster;
 
@@ -37,7 +39,7 @@ internal static class ReplicaEndpoints
     }
 
     private static async Task<IResult> ListAsync(
-        string? topic, int? partition, string? filter, int? skip, int? limit, IBroker broker, CancellationToken ct)
+        string? topic, int? partition, string? filter, int? skip, int? limit, HttpContext context, IBroker broker, CancellationToken ct)
     {
         ReplicaFilter only = filter switch
         {
@@ -47,7 +49,8 @@ internal static class ReplicaEndpoints
             "offline" => ReplicaFilter.Offline,
             _ => throw Arguments.Invalid($"'filter' is '{filter}'. It must be under-replicated, migrating or offline."),
         };
-        return ApiJson.Answer(await ReplicaBrowser.ListAsync(broker, ScopeOf(broker, topic, partition), only, Page.Of(skip, limit), ct));
+        Predicate<string> selects = new CheckedCluster(broker, context.Caller()).Select();
+        return ApiJson.Answer(await ReplicaBrowser.ListAsync(broker, ScopeOf(broker, topic, partition), selects, only, Page.Of(skip, limit), ct));
     }
 
     private static async Task<IResult> SetFactorAsync(string topic, HttpContext context, IBroker broker, CancellationToken ct)
@@ -86,7 +89,7 @@ internal static class ReplicaEndpoints
     private static async Task<IResult> RecoverAsync(string topic, int partition, HttpContext context, IBroker broker, CancellationToken ct)
     {
         bool dryRun = (await JsonBody.ReadAsync<RecoverPartition>(context)).DryRun;
-        PartitionRecovery kept = await context.Changes().Replicas.RecoverAsync(broker.RequireTopic(topic), partition, dryRun, ct);
+        PartitionRecovery kept = await context.Changes().Replicas.RecoverAsync(broker.RequireTopic(topic), partition, dryRun, endOffsetMin: 0, ct);
         RecoveryPlan plan = new(!dryRun, kept.TieredEndOffset, kept.EndOffset, kept.Missing, kept.Survivor);
         return ApiJson.Answer(plan);
     }

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.FrontEnds.Http.Requests;
@@ -11,7 +12,12 @@ namespace StreamHouse.FrontEnds.Http.Groups;
 internal sealed record LaggingGroups(IReadOnlyList<GroupWithLag> Groups);
 
 /// <summary>A group with the number of its members, its lag, and the history of that lag.</summary>
-internal sealed record GroupWithLag(string Group, string State, int Members, long Lag, LagSeries History);
+internal sealed record GroupWithLag(string Group, string State, int Members, long Lag, LagSeries History)
+{
+    /// <summary>Whether the lag may be larger, because no leader has reported the end of some partition.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Partial { get; init; }
+}
 
 /// <summary>A group, the number of its members, and a page of them.</summary>
 internal sealed record MemberList(
@@ -40,7 +46,10 @@ internal static class LagEndpoints
     }
 
     private static GroupWithLag Summarize(FoundGroup found) =>
-        new(found.Group.Group, $"{found.Group.State}", found.Members, found.Lag, new(found.History.TimesMs, found.History.Total));
+        new(found.Group.Group, $"{found.Group.State}", found.Members, found.Lag, new(found.History.TimesMs, found.History.Total))
+        {
+            Partial = found.IsPartial,
+        };
 
     private static async Task<IResult> MeasureAsync(
         string group, string? topic, string? order, bool? history, int? skip, int? limit, HttpContext context, IBroker broker)

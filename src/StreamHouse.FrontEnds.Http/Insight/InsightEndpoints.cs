@@ -62,8 +62,8 @@ internal static class InsightEndpoints
     private static Task FollowRatesAsync(string? topics, int? limit, HttpContext context, FleetInsight insight, ReportStreams streams) =>
         streams.FollowAsync(context, null, ct => insight.ReadTopicRatesAsync(context.Caller(), NamesOf(topics), limit, ct), Json.TopicRates);
 
-    private static async Task<IResult> ReadLatencyAsync(int? minutes, string? durability, FleetInsight insight, CancellationToken ct) =>
-        Results.Json(await insight.ReadLatencyAsync(minutes, DurabilityOf(durability), ct), Json.LatencyReport);
+    private static async Task<IResult> ReadLatencyAsync(int? minutes, string? durability, HttpContext context, FleetInsight insight) =>
+        Results.Json(await insight.ReadLatencyAsync(context.Caller(), minutes, DurabilityOf(durability), context.RequestAborted), Json.LatencyReport);
 
     private static Task FollowLatencyAsync(int? minutes, string? durability, HttpContext context, FleetInsight insight, ReportStreams streams)
     {
@@ -72,20 +72,20 @@ internal static class InsightEndpoints
 
         async Task<LatencyReport> ReadAsync(CancellationToken ct)
         {
-            LatencyReport report = await insight.ReadLatencyAsync(minutes, DurabilityOf(durability), ct);
+            LatencyReport report = await insight.ReadLatencyAsync(context.Caller(), minutes, DurabilityOf(durability), ct);
             return report with { History = TakeNew(report.History, p => p.Time, ref sent) };
         }
     }
 
-    private static async Task<IResult> ReadTimelineAsync(int? limit, FleetInsight insight, CancellationToken ct) =>
-        Results.Json(await TimelineOfAsync(insight, limit, ct), Json.ClusterTimeline);
+    private static async Task<IResult> ReadTimelineAsync(int? limit, HttpContext context, FleetInsight insight) =>
+        Results.Json(await TimelineOfAsync(insight, context, limit, context.RequestAborted), Json.ClusterTimeline);
 
     private static Task FollowTimelineAsync(int? limit, HttpContext context, FleetInsight insight, ReportStreams streams) =>
-        streams.FollowAsync(context, RightTo.Monitor, ct => TimelineOfAsync(insight, limit, ct), Json.ClusterTimeline);
+        streams.FollowAsync(context, RightTo.Monitor, ct => TimelineOfAsync(insight, context, limit, ct), Json.ClusterTimeline);
 
-    private static async Task<ClusterTimeline> TimelineOfAsync(FleetInsight insight, int? limit, CancellationToken ct)
+    private static async Task<ClusterTimeline> TimelineOfAsync(FleetInsight insight, HttpContext context, int? limit, CancellationToken ct)
     {
-        (DateTimeOffset since, IReadOnlyList<TimelineEvent> events) = await insight.ReadTimelineAsync(limit, ct);
+        (DateTimeOffset since, IReadOnlyList<TimelineEvent> events) = await insight.ReadTimelineAsync(context.Caller(), limit, ct);
         return new ClusterTimeline(
             since.UtcDateTime, [.. events.Select(e => new ClusterChange(e.Time.UtcDateTime, e.Kind, e.Agent, e.From, e.Partitions, e.Examples))]);
     }

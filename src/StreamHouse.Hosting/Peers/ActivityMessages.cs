@@ -27,8 +27,9 @@ internal static partial class ActivityMessages
         new HealthReport((HealthState)response.Health, [.. response.Checks.Select(c => new HealthCheck(c.Name, NullIfEmpty(c.Error), null))]),
         new Timeline(TimeOf(response.TimelineSinceMs), [.. response.Timeline.Select(Of)]));
 
-    [MapperIgnoreTarget(nameof(ServerActivity.WholeGroups))]
-    private static partial ServerActivity ActivityOf(ReadActivityResponse response);
+    private static ServerActivity ActivityOf(ReadActivityResponse response) => new(
+        response.NewestStep, [.. response.Samples.Select(Of)], Of(response.PerSecond),
+        [.. response.Topics.Select(t => new TopicRate(t.Topic, Of(t.PerSecond)))], [.. response.Groups.Select(g => new LaggingGroup(g.Group, g.Lag))]);
 
     private static ActivitySample Of(Sample sample) => new(
         sample.Step, Of(sample.PerSecond), sample.HasLag ? sample.Lag : null, [.. sample.Latency.Select(Of)], [.. sample.Slowest.Select(Of)]);

@@ -14,6 +14,9 @@ internal sealed class ProtoMessage(string fullName)
 
     public IReadOnlyList<ProtoField> Fields { get; private set; } = [];
 
+    /// <summary>The numbers of the fields that have a value even if a payload lacks them: zero, or an empty list. Use it only on a built file.</summary>
+    public int[] NeverAbsent => field ??= [.. Fields.Where(one => one.OmitsZero || one.IsRepeated).Select(one => one.Number)];
+
     /// <summary>The messages that it declares, in the descriptor's order. Map entries are among them.</summary>
     public List<ProtoMessage> Nested { get; } = [];
 

@@ -6,10 +6,15 @@ using ProtoType = Google.Protobuf.Reflection.FieldDescriptorProto.Types.Type;
 
 namespace StreamHouse.Schemas.Protobuf;
 
-/// <summary>Turns Protobuf into JSON, with the field names of the .proto file. Fields that a value does not contain are left out.</summary>
+/// <summary>
+/// Turns Protobuf into JSON, with the field names of the .proto file. An absent field gets its default if writers omit that value, and is otherwise
+/// left out.
+/// </summary>
 internal sealed class ProtobufDecoder(ProtoFile file, ProtoMessage? named) : IValueDecoder
 {
     private const int FieldsMax = 100_000;
+
+    private static readonly byte[] Zeros = new byte[sizeof(long)];
 
     /// <exception cref="InvalidDataException">The schema is invalid.</exception>
     public static ProtobufDecoder Parse(string text, string message)
@@ -45,6 +50,9 @@ internal sealed class ProtobufDecoder(ProtoFile file, ProtoMessage? named) : IVa
         int fieldsLeft = FieldsMax;
         WriteMessage(message, payload.Array is null ? ArraySegment<byte>.Empty : payload, json, ref fieldsLeft);
     }
+
+    // The default of each type is empty or all zero.
+    private static Part DefaultOf(ProtoField field) => new(field.Number, field.Wire, field.IsNumeric ? Zeros : ArraySegment<byte>.Empty);
 
     private static CodedInputStream Open(ArraySegment<byte> bytes) => new(bytes.Array!, bytes.Offset, bytes.Count);
 
@@ -95,15 +103,22 @@ internal sealed class ProtobufDecoder(ProtoFile file, ProtoMessage? named) : IVa
 
     private static void WriteMessage(ProtoMessage message, ArraySegment<byte> bytes, Utf8JsonWriter json, ref int fieldsLeft)
     {
-        json.WriteStartObject();
-        foreach (IGrouping<int, Part> parts in Split(bytes, ref fieldsLeft).GroupBy(part => part.Number))
+        ILookup<int, Part> present = Split(bytes, ref fieldsLeft).ToLookup(part => part.Number);
+        if (WellKnownJson.FormatTimestamp(message, bytes) is { } time)
         {
-            if (message.Find(parts.Key) is not { } field)
+            json.WriteRawValue(time);
+            return;
+        }
+        json.WriteStartObject();
+        foreach (int number in present.Select(parts => parts.Key).Union(message.NeverAbsent).Order())
+        {
+            if (message.Find(number) is not { } field)
             {
                 // No mask can name this field, so its content is not shown.
-                json.WriteString($"#{parts.Key}", "(not in the schema)");
+                json.WriteString($"#{number}", "(not in the schema)");
                 continue;
             }
+            IEnumerable<Part> parts = present[number];
             json.WritePropertyName(field.Name);
             if (field.Message is { IsMapEntry: true } entry)
             {
@@ -120,7 +135,7 @@ internal sealed class ProtobufDecoder(ProtoFile file, ProtoMessage? named) : IVa
             }
             else
             {
-                WriteField(field, parts.Last(), json, ref fieldsLeft);
+                WriteField(field, parts.LastOrDefault() ?? DefaultOf(field), json, ref fieldsLeft);
             }
         }
         json.WriteEndObject();
@@ -134,11 +149,7 @@ internal sealed class ProtobufDecoder(ProtoFile file, ProtoMessage? named) : IVa
         {
             List<Part> parts = Split(pair.Bytes, ref fieldsLeft);
             json.WritePropertyName(KeyOf(keyField, parts.FindLast(part => part.Number == 1)));
-
-            // An absent value is the default of its type, which is empty or all zero.
-            WireFormat.WireType wire = valueField.Wire;
-            Part value = parts.FindLast(part => part.Number == 2) ?? new(2, wire, new byte[wire == WireFormat.WireType.LengthDelimited ? 0 : 8]);
-            WriteField(valueField, value, json, ref fieldsLeft);
+            WriteField(valueField, parts.FindLast(part => part.Number == 2) ?? DefaultOf(valueField), json, ref fieldsLeft);
         }
         json.WriteEndObject();
     }

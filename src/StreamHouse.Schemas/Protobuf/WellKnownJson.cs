@@ -6,8 +6,8 @@ using Google.Protobuf.WellKnownTypes;
 namespace StreamHouse.Schemas.Protobuf;
 
 /// <summary>
-/// The special JSON of Google's well-known types, such as a string for a Timestamp. The decoder writes them as ordinary messages, so both forms are
-/// accepted. JSON that fits both is an ordinary message.
+/// The special JSON of Google's well-known types, such as a string for a Timestamp. The decoder writes the others as ordinary messages, so both
+/// forms are accepted. JSON that fits both is an ordinary message.
 /// </summary>
 internal static class WellKnownJson
 {
@@ -33,6 +33,12 @@ internal static class WellKnownJson
             "google.protobuf.Value" => !IsDecodedValue(json),
             _ => false,
         });
+
+    /// <summary>Returns a Timestamp as a string of JSON. Null for other messages, and outside the years 1 to 9999.</summary>
+    public static string? FormatTimestamp(ProtoMessage message, ReadOnlySpan<byte> payload) =>
+        message.FullName == Timestamp.Descriptor.FullName
+        && Timestamp.Parser.ParseFrom(payload) is { Seconds: >= -62_135_596_800 and <= 253_402_300_799, Nanos: >= 0 and < 1_000_000_000 } time
+            ? JsonFormatter.Default.Format(time) : null;
 
     /// <summary>Returns null if the JSON does not fit.</summary>
     public static byte[]? Encode(ProtoMessage message, JsonElement json)

@@ -27,6 +27,8 @@ internal sealed class ConsoleHost(AccessControl access, ConsoleOptions options, 
 
     public bool IsAlone => Cluster?.View is null;
 
+    public bool IsViewOld => Cluster is { IsViewOld: true };
+
     public bool HasReplicas => HasNodes || Cluster?.View is { Holders.Count: > 0 };
 
     public bool HasBucket { get; init; }

@@ -1,4 +1,5 @@
 using StreamHouse.Client;
+using StreamHouse.Contracts;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Logins;
 using StreamHouse.Services.Security.Rights;
@@ -16,6 +17,18 @@ internal sealed class ConsoleUser(Caller caller, ConsoleConnections connections)
     public bool May(AccessOperation operation, AccessResource resource, string name) => caller.May(RightOf(operation, resource), name);
 
     public bool MayAny(AccessOperation operation, AccessResource resource) => caller.MayAny(RightOf(operation, resource));
+
+    public async Task ConfirmPasswordAsync(string password, CancellationToken ct)
+    {
+        try
+        {
+            await caller.Access.Authenticator.LogInWithPasswordAsync(caller.Origin, caller.Login.User, password, ct);
+        }
+        catch (BrokerException e)
+        {
+            throw new StreamHouseException(StreamHouseErrorCode.InvalidRequest, $"The present password was refused. {e.Message}");
+        }
+    }
 
     public StreamHouseClient CreateClient() => new(new StreamHouseClientOptions
     {

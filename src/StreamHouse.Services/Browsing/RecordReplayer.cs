@@ -22,6 +22,7 @@ namespace StreamHouse.Services.Browsing;
 internal sealed class RecordReplayer(IBroker broker, BrowsingTurns turns, ResponseMemory memory, TimeProvider clock)
 {
     private const int CallBytesMax = 8 << 20;
+    private const string Missing = "There is no committed record.";
 
     /// <summary>Copies the records whose target partitions this server can write to.</summary>
     /// <exception cref="BrokerException"><see cref="BrokerErrorCode.NotLeader"/> if there are none. Nothing is copied then.</exception>
@@ -67,47 +68,83 @@ internal sealed class RecordReplayer(IBroker broker, BrowsingTurns turns, Respon
         outcome.Problem = outcome.Problem.Length > 0 ? outcome.Problem : $"Offset {position.Offset} of partition {position.Partition}: {problem}";
     }
 
+    // Returns the oldest records that fit into one call. The others remain, so no later record overtakes them.
+    private static async Task<List<RecordAddress>> ChooseAsync(ChunkReader reader, RecordAddress[] positions, ReplayRecordsResponse outcome)
+    {
+        Dictionary<(int Partition, long Offset), (long Ms, long Bytes)> seen = [];
+        foreach (IGrouping<int, long> part in positions.GroupBy(p => p.Partition, p => p.Offset))
+        {
+            long read = 0;
+            bool isComplete = await reader.ReadAtAsync(part.Key, part, (in Record record) =>
+            {
+                long size = SizeOf(record);
+                seen[(part.Key, record.Offset)] = (record.Timestamp, size);
+                return (read += size) < CallBytesMax;
+            });
+            foreach (long offset in part.Where(offset => !seen.ContainsKey((part.Key, offset))))
+            {
+                if (isComplete)
+                {
+                    Fail(outcome, new RecordAddress { Partition = part.Key, Offset = offset }, Missing);
+                }
+                else
+                {
+                    // It follows a whole call of its partition, so it is not chosen.
+                    seen[(part.Key, offset)] = (long.MinValue, 0);
+                }
+            }
+        }
+        List<RecordAddress> chosen = [];
+        long bytes = 0;
+        foreach ((int partition, long offset) in TimeOrder.Of(seen.Select(one => (one.Key.Partition, one.Key.Offset, one.Value.Ms))))
+        {
+            (bytes < CallBytesMax ? (ICollection<RecordAddress>)chosen : outcome.Remaining).Add(new() { Partition = partition, Offset = offset });
+            bytes += seen[(partition, offset)].Bytes;
+        }
+        return chosen;
+    }
+
+    private static long SizeOf(in Record record)
+    {
+        long bytes = record.Key.Span.Length + record.Value.Span.Length;
+        foreach (RecordHeaderView header in record.Headers)
+        {
+            bytes += 1 + header.Key.Length + header.Value.Span.Length;
+        }
+        return bytes;
+    }
+
     private async Task<List<Copy>> ReadAsync(
         Caller caller, TopicDescription source, TopicDescription target, RecordAddress[] positions, ReplayRecordsResponse outcome, CancellationToken ct)
     {
         using ChunkReader reader = new(broker, caller, source, memory, clock, ct);
         using RecordBatchBuilder builder = new();
-        List<Copy> copies = [];
-        TopicPartition? elsewhere = null;
-        long bytes = 0;
-        foreach (IGrouping<int, long> part in positions.GroupBy(p => p.Partition, p => p.Offset))
+        List<RecordAddress> chosen = await ChooseAsync(reader, positions, outcome);
+        Dictionary<RecordAddress, Copy> read = [];
+        foreach (IGrouping<int, long> part in chosen.GroupBy(p => p.Partition, p => p.Offset))
         {
-            SortedSet<long> unseen = [.. part];
-            bool isComplete = bytes < CallBytesMax && await reader.ReadAtAsync(part.Key, part, (in Record record) =>
+            await reader.ReadAtAsync(part.Key, part, (in Record record) =>
             {
-                unseen.Remove(record.Offset);
                 RecordAddress position = new() { Partition = part.Key, Offset = record.Offset };
                 TopicPartition to = new(
                     target.Id, record.IsKeyNull ? part.Key % target.Partitions
                         : KeyPartitioner.PartitionOf(record.Key.Span, target.Partitions, SplitPlacement.PartitionerOf(target)));
-                if (!broker.Server.ForwardsAll && !broker.Partitions.Describe(to).Online)
-                {
-                    elsewhere ??= to;
-                    outcome.Remaining.Add(position);
-                    return true;
-                }
                 builder.Reset();
                 builder.Add(record);
-                copies.Add(new Copy(position, to, builder.Build(RecordBatchOptions.Default).ToArray()));
-                return (bytes += copies[^1].Batch.Length) < CallBytesMax;
+                read[position] = new Copy(position, to, builder.Build(RecordBatchOptions.Default).ToArray());
+                return true;
             });
-            foreach (RecordAddress position in unseen.Select(offset => new RecordAddress { Partition = part.Key, Offset = offset }))
-            {
-                if (isComplete)
-                {
-                    Fail(outcome, position, "There is no committed record.");
-                }
-                else
-                {
-                    outcome.Remaining.Add(position);
-                }
-            }
         }
+        chosen.FindAll(position => !read.ContainsKey(position)).ForEach(position => Fail(outcome, position, Missing));
+
+        // One look at each partition, because its lease may arrive between two of its records.
+        HashSet<TopicPartition> away =
+            [.. read.Values.Select(copy => copy.Target).Distinct().Where(to => !broker.Server.ForwardsAll && !broker.Partitions.Describe(to).Online)];
+        ILookup<bool, Copy> isAway = chosen.Select(read.GetValueOrDefault).OfType<Copy>().ToLookup(copy => away.Contains(copy.Target));
+        RecordAddress[] remaining = [.. isAway[true].Select(copy => copy.Position), .. outcome.Remaining];
+        outcome.Remaining.Clear();
+        outcome.Remaining.AddRange(remaining);
+        (List<Copy> copies, TopicPartition? elsewhere) = ([.. isAway[false]], isAway[true].FirstOrDefault()?.Target);
         return copies.Count > 0 || elsewhere is null ? copies : throw new BrokerException(
             BrokerErrorCode.NotLeader, $"Another server leads partition {elsewhere.Value.Partition} of '{target.Name}'.") { Partition = elsewhere };
     }

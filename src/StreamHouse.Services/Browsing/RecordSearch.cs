@@ -146,7 +146,8 @@ internal sealed class RecordSearch(
         RecordLenses lenses = LensesOf(caller, topic, request.Decoding);
         RecordFilter filter = new(request, lenses, Compile);
         using ChunkReader reader = new(broker, caller, topic, memory, clock, ct);
-        ranges = ranges.Count > 0 ? ranges : await finder.FindAsync(partitions, reader);
+        ranges = ranges.Count > 0 ? ranges : await finder.FindAsync(partitions, reader, isLate: cursor.Pass == SearchPass.Late);
+        SearchPass pass = finder.HasLeftLate ? SearchPass.First : cursor.Pass;
         CursorHistory? history = await CursorHistory.FollowAsync(broker, cursor, [.. partitions.Select(p => new TopicPartition(topic.Id, p))], ranges, ct);
         PartitionScan[] scans =
             [.. partitions.Zip(ranges, (p, r) => new PartitionScan(p, r, request.Order == SearchOrder.Unspecified, filter, limit))];
@@ -163,8 +164,11 @@ internal sealed class RecordSearch(
             PartitionsLeft = all.Count() - cursor.Skipped - partitions.Length,
         };
         page.Scanned = ranges.Sum(r => r.Count) - page.Remaining;
-        page.Cursor = isLive || page.Remaining > 0 ? new SearchCursor(cursor.Skipped, left) { History = history }.Format(topic.Id)
-            : page.PartitionsLeft > 0 ? new SearchCursor(cursor.Skipped + partitions.Length, []).Format(topic.Id) : "";
+        SearchCursor? next = isLive || page.Remaining > 0 ? new(cursor.Skipped, left) { History = history, Pass = pass }
+            : page.PartitionsLeft > 0 ? new(cursor.Skipped + partitions.Length, []) { Pass = pass }
+            : pass == SearchPass.First ? new(0, []) { Pass = SearchPass.Late }
+            : null;
+        page.Cursor = next?.Format(topic.Id) ?? "";
         caller.Charge(QuotaKind.FetchedBytes, page.CalculateSize());
         return page;
     }

@@ -35,6 +35,7 @@ internal sealed class FleetInsight
     private readonly Reused<FleetSnapshot> _snapshot;
     private readonly Reused<HealthReport> _health;
     private readonly Reused<DailyCostInfo?> _cost;
+    private readonly MirrorHealth _mirrors;
     private volatile DailyCostInfo? _lastCost;
 
     /// <param name="broker">This server.</param>
@@ -48,6 +49,7 @@ internal sealed class FleetInsight
         _snapshot = new(new FleetCollector(broker, AskAsync, clock, nodes).CollectAsync, RoundAge, clock);
         _health = new(probe.CheckAsync, HealthAge, clock);
         _cost = new(MeasureCostAsync, CostAge, clock);
+        _mirrors = new(broker, clock);
 
         Task<ServerReport> AskAsync(ClusterNode node, ReportQuery query) =>
             peers is null || node.Incarnation == broker.Server.Incarnation ? ReportAsync(query) : peers.ReadActivityAsync(node, query);
@@ -80,13 +82,18 @@ internal sealed class FleetInsight
     public async Task<Overview> ReadOverviewAsync(Caller caller, int? minutes, CancellationToken ct)
     {
         Overview overview = await ReadOverviewAsync(minutes, ct);
-        return overview with { Health = WithWarnings(overview.Health, caller) };
+        FleetSnapshot snapshot = await ReadAsync(ct);
+        return overview with
+        {
+            Health = await JudgeAsync(snapshot, caller, ct),
+            LaggingGroups = snapshot.RankGroups(group => caller.May(Right.DescribeGroup, group)),
+        };
     }
 
     public async Task<FleetHealth> ReadHealthAsync(CancellationToken ct) => (await ReadAsync(ct)).Health;
 
     /// <summary>Returns the health with the warnings, as the caller may see them.</summary>
-    public async Task<FleetHealth> ReadHealthAsync(Caller caller, CancellationToken ct) => WithWarnings(await ReadHealthAsync(ct), caller);
+    public async Task<FleetHealth> ReadHealthAsync(Caller caller, CancellationToken ct) => await JudgeAsync(await ReadAsync(ct), caller, ct);
 
     /// <summary>Returns the traffic of the topics that the caller may describe. Without names, it returns that of the busiest.</summary>
     public async Task<TopicRates> ReadTopicRatesAsync(Caller caller, IEnumerable<string> names, int? limit, CancellationToken ct)
@@ -103,6 +110,20 @@ internal sealed class FleetInsight
         return (await ReadAsync(ct)).LatencyOf(length, durability);
     }
 
+    /// <summary>Returns the latency with those of the slowest appends that the caller may see.</summary>
+    public async Task<LatencyReport> ReadLatencyAsync(Caller caller, int? minutes, AckDurability? durability, CancellationToken ct)
+    {
+        LatencyReport all = await ReadLatencyAsync(minutes, durability, ct);
+        return all with { Slowest = [.. all.Slowest.Where(append => caller.May(Right.DescribeTopic, append.Topic))] };
+    }
+
+    /// <summary>Returns the newest changes, with those of their examples that the caller may see.</summary>
+    public async Task<(DateTimeOffset Since, IReadOnlyList<TimelineEvent> Events)> ReadTimelineAsync(Caller caller, int? limit, CancellationToken ct)
+    {
+        (DateTimeOffset since, IReadOnlyList<TimelineEvent> events) = await ReadTimelineAsync(limit, ct);
+        return (since, [.. events.Select(e => e with { Examples = [.. e.Examples.Where(p => caller.May(Right.DescribeTopic, p.Topic))] })]);
+    }
+
     /// <summary>Returns the newest changes of the cluster, the newest first.</summary>
     public async Task<(DateTimeOffset Since, IReadOnlyList<TimelineEvent> Events)> ReadTimelineAsync(int? limit, CancellationToken ct)
     {
@@ -115,7 +136,10 @@ internal sealed class FleetInsight
         ? value
         : throw new BrokerException(BrokerErrorCode.InvalidRequest, $"'{name}' is {value}. It must be from {min} to {max}.");
 
-    private FleetHealth WithWarnings(FleetHealth health, Caller caller) => health with { Warnings = Reminders.List(_broker.Topics, caller) };
+    private static Func<string, bool> TopicsOf(Caller caller) => topic => caller.May(Right.DescribeTopic, topic);
+
+    private Task<FleetHealth> JudgeAsync(FleetSnapshot snapshot, Caller caller, CancellationToken ct) =>
+        _mirrors.AddToAsync(snapshot.HealthFor(TopicsOf(caller)) with { Warnings = Reminders.List(_broker.Topics, caller) }, TopicsOf(caller), ct);
 
     private Task<FleetSnapshot> ReadAsync(CancellationToken ct) => _snapshot.ReadAsync().WaitAsync(ct);
 

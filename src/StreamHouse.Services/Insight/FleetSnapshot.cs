@@ -58,6 +58,13 @@ internal sealed class FleetSnapshot(
         cluster.Topics, cluster.Partitions, cluster.Offline, cluster.Moving, cluster.Version,
         [.. Last(StepsOf(m)).Select(s => Points.GetValue(s, static s => PointOf(s.End, s.PerSecond, s.Latency, LagOf(s))))]));
 
+    /// <summary>Returns the health for a caller who may not see all topics.</summary>
+    public FleetHealth HealthFor(Func<string, bool> maySee) => cluster.FragileTopics.All(maySee) ? Health
+        : FleetChecks.Judge(cluster with { FragileTopics = [.. cluster.FragileTopics.Where(maySee), "some that you may not see"] }, servers, nodes);
+
+    /// <summary>Returns the groups with the largest lag among those that a caller may see.</summary>
+    public IReadOnlyList<LaggingGroup> RankGroups(Func<string, bool> maySee) => LaggingGroup.Rank(Groups.Where(g => maySee(g.Group)), GroupsMax);
+
     public LatencyReport LatencyOf(int minutes, AckDurability? durability) =>
         _latencies.GetOrAdd((minutes, durability), key => Analyse(Last(StepsOf(key.Minutes)), key.Durability));
 

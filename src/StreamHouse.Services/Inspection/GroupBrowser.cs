@@ -17,6 +17,9 @@ internal sealed class GroupBrowser(IBroker broker, Caller caller)
     /// <summary>The most groups, members, or partitions with a history in a page.</summary>
     public const int RowsMax = 100;
 
+    /// <summary>The most partitions without a history in a page.</summary>
+    public const int PlainRowsMax = 20_000;
+
     private const int MemberPartitionsMax = 100;
     private const int MeasuredGroupsMax = 10_000;
 
@@ -32,24 +35,21 @@ internal sealed class GroupBrowser(IBroker broker, Caller caller)
         {
             throw new BrokerException(BrokerErrorCode.InvalidRequest, $"More than {MeasuredGroupsMax} groups match. Search for a part of their ids.");
         }
-        List<(GroupListing Group, int Members, long Lag)> found = [];
+        List<(GroupListing Group, int Members, long Lag, bool IsPartial)> found = [];
         foreach (GroupListing group in measured)
         {
             GroupDescription? active = group.State == GroupState.Empty ? null : await broker.Groups.DescribeAsync(group.Group, ct);
-            Dictionary<TopicPartition, long> committed = await ReadCommittedAsync(group.Group, ct);
-            List<TopicPartition> read = [.. committed.Keys.Where(p => IsSelected(p.Topic))];
-            if (query.Topic is null || read.Count > 0 || active?.Members.Any(m => OwnedBy(m, active).Any(p => p.Topic.Name == query.Topic)) == true)
+            List<GroupPosition> positions = (await ListPositionsAsync(group.Group, group.Type, active, ct)).FindAll(p => IsSelected(p.Partition.Topic));
+            if (query.Topic is null || positions.Count > 0)
             {
-                IReadOnlyList<PartitionStatus> logs = await broker.Partitions.ReadAsync(read, ct);
-                Dictionary<TopicPartition, long> last = ReadLastLags(group.Group, logs);
-                long lag = logs.Sum(log => Math.Max(log.CountFrom(committed[log.Partition]), last.GetValueOrDefault(log.Partition)));
-                found.Add((group, active?.Members.Count ?? 0, lag));
+                List<Measured> lags = await MeasureAsync(group.Group, positions, ct);
+                found.Add((group, active?.Members.Count ?? 0, lags.Sum(m => m.Lag), lags.Exists(m => m.IsPartial)));
             }
         }
         return
         [
             .. page.Cut(found.OrderByDescending(g => query.IsByLag ? g.Lag : 0))
-                .Select(g => new FoundGroup(g.Group, g.Members, g.Lag, broker.Server.ReadLagHistory(g.Group.Group, [], IsSelected))),
+                .Select(g => new FoundGroup(g.Group, g.Members, g.Lag, g.IsPartial, broker.Server.ReadLagHistory(g.Group.Group, [], IsSelected))),
         ];
 
         bool IsSelected(TopicId topic) => IsVisible(topic) && (query.Topic is null || broker.Topics.Find(topic)?.Name == query.Topic);
@@ -83,41 +83,72 @@ internal sealed class GroupBrowser(IBroker broker, Caller caller)
                 owners[new TopicPartition(topic.Id, number)] = member.MemberId;
             }
         }
-        Dictionary<TopicPartition, long> committed = await ReadCommittedAsync(group, ct, withNone: true);
-        List<TopicPartition> all = [.. committed.Keys.Union(owners.Keys)];
-        Dictionary<TopicId, string> names = all.Select(p => p.Topic).Distinct().Select(broker.Topics.Find).OfType<TopicDescription>()
+        List<GroupPosition> all = await ListPositionsAsync(group, found.Type, found, ct);
+        Dictionary<TopicId, string> names = all.Select(p => p.Partition.Topic).Distinct().Select(broker.Topics.Find).OfType<TopicDescription>()
             .ToDictionary(t => t.Id, t => t.Name);
-        IReadOnlyList<PartitionStatus> logs = await broker.Partitions.ReadAsync(all.FindAll(p => IsSelected(p.Topic)), ct);
-        Dictionary<TopicPartition, long> last = ReadLastLags(group, logs);
-        List<PartitionStatus> page =
+        List<Measured> lags = await MeasureAsync(group, all.FindAll(p => IsSelected(p.Partition.Topic)), ct);
+        List<Measured> page =
         [
-            .. query.Page.Cut(logs.OrderByDescending(log => query.IsByLag ? LagIn(log) : 0)
-                .ThenBy(log => names[log.Partition.Topic], StringComparer.Ordinal).ThenBy(log => log.Partition.Partition)),
+            .. query.Page.Cut(lags.OrderByDescending(m => query.IsByLag ? m.Lag : 0)
+                .ThenBy(m => names[m.Log.Partition.Topic], StringComparer.Ordinal).ThenBy(m => m.Log.Partition.Partition)),
         ];
-        LagSamples? history = query.HasHistory ? broker.Server.ReadLagHistory(group, page.ConvertAll(log => log.Partition), IsSelected) : null;
+        LagSamples? history = query.HasHistory ? broker.Server.ReadLagHistory(group, page.ConvertAll(m => m.Log.Partition), IsSelected) : null;
         return new LagReport(
-            group, logs.Sum(log => LagIn(log) ?? 0), logs.Count,
-            [
-                .. page.Select((log, i) => new PartitionLag(
-                    names[log.Partition.Topic], log.Partition.Partition, CommittedIn(log), log.HighWatermark, LagIn(log),
-                    owners.GetValueOrDefault(log.Partition)) { History = history?.Partitions[i] }),
-            ],
+            group, lags.Sum(m => m.Lag), lags.Count, [.. page.Select(Show)],
             [.. names.Values.Order(StringComparer.Ordinal).Take(Math.Max(Page.LimitMax, query.Page.Limit))],
-            history is null ? null : new LagSeries(history.TimesMs, history.Total));
+            history is null ? null : new LagSeries(history.TimesMs, history.Total))
+        {
+            IsPartial = lags.Exists(m => m.IsPartial),
+        };
 
         bool IsSelected(TopicId topic) => names.TryGetValue(topic, out string? name) && name == (query.Topic ?? name);
-        long? CommittedIn(PartitionStatus log) => committed.GetValueOrDefault(log.Partition, -1) is >= 0 and var offset ? offset : null;
-        long? LagIn(PartitionStatus log) =>
-            CommittedIn(log) is { } offset ? Math.Max(log.CountFrom(offset), last.GetValueOrDefault(log.Partition)) : null;
+
+        PartitionLag Show(Measured row, int index) => new(
+            names[row.Log.Partition.Topic], row.Log.Partition.Partition, row.Committed, row.Log.HighWatermark, row.Lag,
+            owners.GetValueOrDefault(row.Log.Partition))
+        {
+            StartOffset = row.Log.LogStartOffset,
+            OpenOffset = row.Log.FirstOpenOffset,
+            IsPartial = row.IsPartial,
+            History = history?.Partitions[index],
+        };
     }
 
     /// <summary>Returns a group's committed offsets in the topics that the caller may see.</summary>
-    /// <param name="group">The group id.</param>
-    /// <param name="ct">Cancels the call.</param>
-    /// <param name="withNone">Whether to include negative offsets, which stand for none.</param>
-    public async Task<Dictionary<TopicPartition, long>> ReadCommittedAsync(string group, CancellationToken ct, bool withNone = false) =>
+    public async Task<Dictionary<TopicPartition, long>> ReadCommittedAsync(string group, CancellationToken ct) =>
         (await broker.Groups.FetchOffsetsAsync(group, null, ct))
-        .Where(o => (withNone || o.Offset >= 0) && IsVisible(o.Partition.Topic)).ToDictionary(o => o.Partition, o => o.Offset);
+        .Where(o => o.Offset >= 0 && IsVisible(o.Partition.Topic)).ToDictionary(o => o.Partition, o => o.Offset);
+
+    /// <param name="active">The group with its members. Null if it has none.</param>
+    private async Task<List<GroupPosition>> ListPositionsAsync(string group, GroupType type, GroupDescription? active, CancellationToken ct)
+    {
+        IEnumerable<GroupPosition> all = type == GroupType.Share
+            ? (await broker.Queues.ListAsync(group, topic: null, ct)).SelectMany(queue => queue.ListPositions())
+            : GroupPosition.OfConsumers(
+                group, (await broker.Groups.FetchOffsetsAsync(group, null, ct)).ToDictionary(o => o.Partition, o => o.Offset),
+                active?.Members.SelectMany(member => ListTopics(member, active)) ?? [], broker.Topics);
+        return [.. all.GroupBy(position => position.Partition.Topic).Where(topic => IsVisible(topic.Key)).SelectMany(topic => topic)];
+    }
+
+    // A pattern shows only in the assignment.
+    private IEnumerable<string> ListTopics(GroupMember member, GroupDescription group) => group.ProtocolType != ConsumerProtocol.ProtocolType ? [] :
+    [
+        .. member.Progress?.Topics ?? [], .. ConsumerProtocol.ReadSubscription(member.Metadata.Span) ?? [],
+        .. OwnedBy(member, group).Select(owned => owned.Topic.Name),
+    ];
+
+    private async Task<List<Measured>> MeasureAsync(string group, List<GroupPosition> positions, CancellationToken ct)
+    {
+        IReadOnlyList<PartitionStatus> logs = await broker.Partitions.ReadAsync(positions.ConvertAll(position => position.Partition), ct);
+        Dictionary<TopicPartition, GroupPosition> at = positions.ToDictionary(position => position.Partition);
+        Dictionary<TopicPartition, long> last = ReadLastLags(group, logs);
+        return
+        [
+            .. logs.Select(log => new Measured(
+                log, at[log.Partition].Committed, Math.Max(at[log.Partition].LagIn(log), last.GetValueOrDefault(log.Partition)),
+                IsPartial: log.LacksTail || (!log.Online && broker.Cluster.View is null))),
+        ];
+    }
 
     // No leader has reported the end of these partitions. The samples remember it.
     private Dictionary<TopicPartition, long> ReadLastLags(string group, IReadOnlyList<PartitionStatus> logs) =>
@@ -143,4 +174,6 @@ internal sealed class GroupBrowser(IBroker broker, Caller caller)
             }
         }
     }
+
+    private readonly record struct Measured(PartitionStatus Log, long? Committed, long Lag, bool IsPartial);
 }

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using StreamHouse.Contracts.Groups;
 
 namespace StreamHouse.Services.Inspection;
@@ -10,7 +11,7 @@ namespace StreamHouse.Services.Inspection;
 internal sealed record GroupQuery(string Search, string? After, string? Topic, bool IsByLag);
 
 /// <summary>A group in a list, with its lag and the history of that lag.</summary>
-internal sealed record FoundGroup(GroupListing Group, int Members, long Lag, LagSamples History);
+internal sealed record FoundGroup(GroupListing Group, int Members, long Lag, bool IsPartial, LagSamples History);
 
 /// <summary>Selects a part of a group's lag.</summary>
 /// <param name="Topic">Selects one topic. Null selects all.</param>
@@ -21,13 +22,18 @@ internal sealed record LagQuery(string? Topic, bool IsByLag, bool HasHistory, Pa
 
 /// <summary>How far a group is behind.</summary>
 /// <param name="Group">The group id.</param>
-/// <param name="Total">Sum over the selected partitions whose lag is known, on all pages.</param>
-/// <param name="PartitionCount">The number of selected partitions with a committed offset or an owner.</param>
+/// <param name="Total">Sum over the selected partitions, on all pages.</param>
+/// <param name="PartitionCount">The number of partitions in the selected topics.</param>
 /// <param name="Partitions">A page of these partitions.</param>
 /// <param name="Topics">The group's topics, whichever is selected. At most the first 1,000 by name.</param>
 /// <param name="History">The recent values of the total, if requested.</param>
 internal sealed record LagReport(
-    string Group, long Total, int PartitionCount, IReadOnlyList<PartitionLag> Partitions, IReadOnlyList<string> Topics, LagSeries? History);
+    string Group, long Total, int PartitionCount, IReadOnlyList<PartitionLag> Partitions, IReadOnlyList<string> Topics, LagSeries? History)
+{
+    /// <summary>Whether the total may be larger, because no leader has reported the end of some partition.</summary>
+    [JsonPropertyName("partial"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPartial { get; init; }
+}
 
 /// <summary>The recent values of a lag.</summary>
 /// <param name="TimesMs">The times, oldest first, in milliseconds since 1970.</param>
@@ -39,10 +45,20 @@ internal sealed record LagSeries(IReadOnlyList<long> TimesMs, IReadOnlyList<long
 /// <param name="Partition">The partition.</param>
 /// <param name="CommittedOffset">The next offset to read, or null if none is committed. A negative offset counts as none.</param>
 /// <param name="EndOffset">The end offset that consumers see.</param>
-/// <param name="Lag">The readable offsets between the two; null if no offset is committed.</param>
+/// <param name="Lag">The records that the group has yet to finish. Without a commit, those are all readable ones.</param>
 /// <param name="MemberId">The member that owns the partition, or null.</param>
-internal sealed record PartitionLag(string Topic, int Partition, long? CommittedOffset, long EndOffset, long? Lag, string? MemberId)
+internal sealed record PartitionLag(string Topic, int Partition, long? CommittedOffset, long EndOffset, long Lag, string? MemberId)
 {
+    /// <summary>The first readable offset.</summary>
+    public long StartOffset { get; init; }
+
+    /// <summary>The first offset of the oldest open transaction. Readers of committed records wait there.</summary>
+    public long? OpenOffset { get; init; }
+
+    /// <summary>Whether the lag may be larger, because no leader has reported the end.</summary>
+    [JsonPropertyName("partial"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPartial { get; init; }
+
     /// <summary>The lag at each time of the group's history, if requested. -1 where the server did not keep it.</summary>
     public IReadOnlyList<long>? History { get; init; }
 }

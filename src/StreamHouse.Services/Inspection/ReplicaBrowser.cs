@@ -22,13 +22,16 @@ internal static class ReplicaBrowser
         select new PartitionWithReplicas(topic, led.Key.Partition, led.Value);
 
     /// <summary>Returns a page of partitions. Only the leaders of that page are asked for the lags.</summary>
-    public static async Task<ReplicaPage> ListAsync(IBroker broker, ReplicaScope scope, ReplicaFilter filter, Page page, CancellationToken ct)
+    public static async Task<ReplicaPage> ListAsync(
+        IBroker broker, ReplicaScope scope, Predicate<string> selects, ReplicaFilter filter, Page page, CancellationToken ct)
     {
         // A client that has just started a move must see it.
         IClusterView? view = await broker.Cluster.ReadAsync(isFresh: true);
+        bool isOld = broker.Cluster.IsViewOld;
         PartitionWithReplicas[] all =
         [
             .. from found in scope.Expand(broker)
+               where selects(found.Topic.Name)
                let replicas = view?.ReplicasOf(found.Id)
                where replicas is not null
                select new PartitionWithReplicas(found.Topic, found.Id.Partition, replicas),
@@ -40,8 +43,9 @@ internal static class ReplicaBrowser
             rows = [.. rows.Select(p => p with { Replicas = asked.GetValueOrDefault(p.Id, p.Replicas) })];
         }
         ReplicaCounts counts = new(all.Length, Count(ReplicaFilter.UnderReplicated), Count(ReplicaFilter.Migrating), Count(ReplicaFilter.Offline));
-        string[] agents = [.. view?.Holders.Where(h => h.State == HolderState.Active).Select(h => h.AgentId) ?? []];
-        return new ReplicaPage([.. rows.Select(p => p.Show())], Count(filter), counts, agents);
+        IEnumerable<string> active = view?.Holders.Where(h => h.State == HolderState.Active).Select(h => h.AgentId) ?? [];
+        string[] agents = [.. active.Except(view?.Nodes.Where(node => node.IsDraining).Select(node => node.AgentId) ?? [])];
+        return new ReplicaPage([.. rows.Select(p => isOld ? p.ShowConfirmed() : p.Show())], Count(filter), counts, agents) { IsOld = isOld };
 
         int Count(ReplicaFilter only) => all.Count(p => p.Matches(only));
     }

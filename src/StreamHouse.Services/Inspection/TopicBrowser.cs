@@ -70,24 +70,6 @@ internal sealed class TopicBrowser(IBroker broker, TimeProvider clock, FleetInsi
         ];
     }
 
-    /// <summary>Reads the partitions of those topics that the caller may see, and whose leaders have all reported their ends.</summary>
-    public async Task<List<(string Topic, PartitionStatus[] Logs)>> ReadEndsAsync(Caller caller, IReadOnlyList<string> names, CancellationToken ct)
-    {
-        if (names.Count > Page.LimitMax)
-        {
-            throw new BrokerException(BrokerErrorCode.InvalidRequest, $"The request names {names.Count} topics. Name at most {Page.LimitMax}.");
-        }
-        Dictionary<TopicId, TopicDescription> topics = names.Select(name => broker.Topics.Find(name)).OfType<TopicDescription>()
-            .Where(t => caller.May(RightTo.ListOffsets, t.Name)).DistinctBy(t => t.Id).ToDictionary(t => t.Id);
-        IReadOnlyList<PartitionStatus> logs = await broker.Partitions.ReadAsync(
-            [.. topics.Values.SelectMany(t => Enumerable.Range(0, t.Partitions).Select(number => new TopicPartition(t.Id, number)))], ct);
-        return
-        [
-            .. logs.GroupBy(log => log.Partition.Topic).Where(topic => topic.All(log => log is { Online: true, LacksTail: false }))
-                .Select(topic => (topics[topic.Key].Name, topic.ToArray())),
-        ];
-    }
-
     /// <summary>Maps a page of partitions.</summary>
     /// <param name="topic">The topic.</param>
     /// <param name="page">At most <see cref="MappedPartitionsMax"/> partitions.</param>

@@ -1,5 +1,6 @@
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Services.Security;
 
 namespace StreamHouse.Services.Nodes;
 
@@ -12,7 +13,7 @@ internal static class RaftNodes
         "This server is not part of a Raft cluster (Mode=Cluster), so it has no nodes. 'streamctl agent list' shows its servers.");
 
     /// <summary>Lists the nodes. The progress of a leave includes the replicas that it waits for, which only the engine knows.</summary>
-    public static async Task<NodesReport> ListAsync(IBroker broker, INodeAdmin? nodes, CancellationToken ct)
+    public static async Task<NodesReport> ListAsync(IBroker broker, Caller caller, INodeAdmin? nodes, CancellationToken ct)
     {
         NodesReport report = await Require(nodes).ListAsync(ct);
         return report with
@@ -20,7 +21,7 @@ internal static class RaftNodes
             Nodes =
             [
                 .. report.Nodes.Select(n => n.State == NodeState.Leaving && broker.Cluster.ExplainLeave(n.Name) is { } replicas
-                    ? n with { Progress = $"{n.Progress} {replicas}" } : n),
+                    ? n with { Progress = $"{n.Progress} {new CheckedCluster(broker, caller).Conceal(replicas)}" } : n),
             ],
         };
     }

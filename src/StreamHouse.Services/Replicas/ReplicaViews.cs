@@ -32,6 +32,14 @@ internal sealed record PartitionWithReplicas(TopicDescription Topic, int Partiti
         FormerAgents = Replicas.FormerAgents,
     };
 
+    /// <summary>Like <see cref="Show()"/>, for an old view. Unless the leader has just reported, the state and the roles are unknown.</summary>
+    public ReplicatedPartition ShowConfirmed() => Leader is null || Replicas.Replicas.Any(r => r.LagRecords is not null) ? Show() : Show() with
+    {
+        State = ReplicationState.Unknown,
+        Leader = null,
+        Replicas = [.. Replicas.Replicas.Select(r => Show(r) with { Role = PartitionRole.Unknown, IsInSync = false })],
+    };
+
     private static PartitionReplica Show(ReplicaInfo r) =>
         new(r.Holder.AgentId, r.Holder.NodeId, r.Holder.Zone, r.Role, r.IsInSync, r.LagRecords, r.IsAdding, r.IsRemoving);
 }

@@ -57,7 +57,10 @@ internal sealed class AccessControl : IAsyncDisposable
     public bool AdmitsAnonymous => !HasLogins || Options.AllowAnonymous;
 
     /// <summary>Whether any user is free of the ACLs.</summary>
-    public bool HasSuperUser => _superUsers.Count > 0 || Rules.Current.Users.Values.Any(user => user.IsSuper);
+    public bool HasSuperUser => ListSuperUsers(Rules.Current).Any();
+
+    /// <summary>Names the users that are free of the ACLs.</summary>
+    public IEnumerable<string> ListSuperUsers(AccessRules rules) => _superUsers.Union(rules.Users.Values.Where(u => u.IsSuper).Select(u => u.Name));
 
     /// <summary>Reads the rules, and follows their changes from now on.</summary>
     /// <param name="isInFleet">Whether the server needs the cluster's secret for other servers.</param>

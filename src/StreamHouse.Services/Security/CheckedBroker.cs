@@ -89,11 +89,21 @@ internal sealed class CheckedBroker(IBroker broker, Caller caller)
         return List([hasFactor ? $"{size}, replicas={topic.Replicas.Factor}" : size, .. Assignments(topic.Config.Overrides!)]);
     }
 
-    public Task DeleteTopicAsync(TopicDescription topic, CancellationToken ct)
+    public Task DeleteTopicAsync(TopicDescription topic, CancellationToken ct) => DeleteTopicAsync(topic, recordsMax: null, ct);
+
+    /// <param name="recordsMax">See <see cref="AgreedLoss"/>.</param>
+    public Task DeleteTopicAsync(TopicDescription topic, long? recordsMax, CancellationToken ct)
     {
         caller.Demand(RightTo.DeleteTopic, topic.Name);
         Spend(topic.Partitions);
-        return caller.AuditAsync(caller.Describe(AuditAction.DeleteTopic, topic.Name), () => broker.TopicAdmin.DeleteAsync(topic.Id, ct));
+        return caller.AuditAsync(caller.Describe(AuditAction.DeleteTopic, topic.Name), async () =>
+        {
+            if (recordsMax is not null)
+            {
+                AgreedLoss.Check(recordsMax, (await broker.Partitions.ReadAsync(topic.Id, ct)).Sum(log => log.RequireEnd(topic.Name).CountFrom(0)));
+            }
+            await broker.TopicAdmin.DeleteAsync(topic.Id, ct);
+        });
     }
 
     public Task<TopicDescription> AddPartitionsAsync(TopicDescription topic, int partitions, CancellationToken ct)

@@ -12,6 +12,9 @@ internal sealed class CheckedQueues(IBroker broker, Caller caller)
 {
     private delegate Task<long> DeadChange(string group, TopicPartition partition, long first, long last, CancellationToken ct);
 
+    /// <summary>The dead records that a preview has shown. A redrive or a discard refuses more. See <see cref="AgreedLoss"/>.</summary>
+    public long? DeadMax { get; init; }
+
     /// <summary>Lists the queues that the caller may describe.</summary>
     public async Task<IReadOnlyList<QueueStatus>> ListAsync(string? group, TopicId? topic, CancellationToken ct) =>
     [
@@ -102,6 +105,7 @@ internal sealed class CheckedQueues(IBroker broker, Caller caller)
         {
             throw new BrokerException(BrokerErrorCode.InvalidRequest, "The first offset must be 0 or more, and must not be above the last.");
         }
+        AgreedLoss.Check(DeadMax, CountDead(chosen));
         string details = $"{topic.Name}{(partition is null ? "" : $"/{partition}")}{((first ?? last) is null ? "" : $": {first}..{last}")}";
         long changed = await caller.AuditAsync(caller.Describe(action, group, details), async () =>
         {

@@ -48,12 +48,20 @@ internal sealed class CheckedReplicas(IBroker broker, Caller caller)
             .Where(election => election.Refusal?.Code != BrokerErrorCode.ElectionNotNeeded);
     }
 
-    public Task<PartitionRecovery> RecoverAsync(TopicDescription topic, int partition, bool dryRun, CancellationToken ct)
+    /// <summary>Refuses if the partition would end below <paramref name="endOffsetMin"/>, which is the end that a preview has shown.</summary>
+    public Task<PartitionRecovery> RecoverAsync(TopicDescription topic, int partition, bool dryRun, long endOffsetMin, CancellationToken ct)
     {
         AuditEvent change = Demand(AuditAction.RecoverPartition, topic.Name, $"partition {partition}");
         return dryRun ? RunAsync() : caller.AuditAsync(change, RunAsync);
 
-        Task<PartitionRecovery> RunAsync() => Admin.RecoverAsync(ReplicaScope.Require(topic, partition), dryRun, ct);
+        async Task<PartitionRecovery> RunAsync()
+        {
+            TopicPartition id = ReplicaScope.Require(topic, partition);
+            return endOffsetMin > 0 && (await Admin.RecoverAsync(id, dryRun: true, ct)).EndOffset is var end && end < endOffsetMin
+                ? throw new BrokerException(
+                    BrokerErrorCode.OffsetsChanged, $"Nothing was changed, because the partition would now end at {end} instead of {endOffsetMin}.")
+                : await Admin.RecoverAsync(id, dryRun, ct);
+        }
     }
 
     private static string Join<T>(IEnumerable<T> parts) => string.Join(", ", parts.Take(200));

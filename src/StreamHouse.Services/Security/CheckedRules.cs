@@ -174,7 +174,12 @@ internal sealed class CheckedRules(Caller caller)
     }
 
     private Task ChangeUserAsync(AuditEvent change, Func<User?, User> apply, CancellationToken ct) =>
-        ChangeAsync(change, (rules, changes) => changes.Put(apply(rules.Users.GetValueOrDefault(change.Resource))), ct);
+        ChangeAsync(change, (rules, changes) => changes.Put(KeepSuperUser(apply(rules.Users.GetValueOrDefault(change.Resource)), rules)), ct);
+
+    // Only a restart with --reset-admin would bring a super user back, and backups need one.
+    private User KeepSuperUser(User changed, AccessRules rules) =>
+        changed.Credentials.Count > 0 || !caller.Access.ListSuperUsers(rules).SequenceEqual([changed.Name]) ? changed : throw new BrokerException(
+            BrokerErrorCode.InvalidRequest, $"'{changed.Name}' is the only super user. Name another one in Security:SuperUsers first.");
 
     // While logins are turned on server by server, nobody may take over an account through a server that has none yet.
     private Task ChangeAsync(AuditEvent change, Action<AccessRules, RuleChanges> apply, CancellationToken ct) => caller.AuditAsync(

@@ -68,7 +68,7 @@ internal static class BranchSql
         return true;
     }
 
-    public static bool Finish(SqlSession session, TopicDescription topic, TopicId? replaced, IReadOnlyList<ReplicaSet>? replicas)
+    public static bool Finish(SqlSession session, TopicDescription topic, TopicId? replaced, TopicId? undeleted, IReadOnlyList<ReplicaSet>? replicas)
     {
         if (replaced is { } present)
         {
@@ -91,6 +91,10 @@ internal static class BranchSql
         if (replaced is { } deleted)
         {
             QueueSettingSql.Release(session, deleted);
+        }
+        if (undeleted is { } back)
+        {
+            session.Execute("UPDATE topics SET kept_in = 0 WHERE id = @id AND deleted_at IS NOT NULL", ("@id", back.Value));
         }
         return replicas is null || ReplicaSql.Place(session, topic.Id, topic.Partitions, replicas);
     }

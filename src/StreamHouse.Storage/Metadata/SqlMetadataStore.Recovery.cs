@@ -67,8 +67,9 @@ public sealed partial class SqlMetadataStore
         _sql.WriteAsync(s => BranchSql.Add(s, topic, page), ct);
 
     /// <inheritdoc/>
-    public Task FinishBranchAsync(TopicDescription topic, TopicId? replaced, IReadOnlyList<ReplicaSet>? replicas, CancellationToken ct) =>
-        EndTransactionsAsync(s => BranchSql.Finish(s, topic, replaced, replicas), ct);
+    public Task FinishBranchAsync(
+        TopicDescription topic, TopicId? replaced, IReadOnlyList<ReplicaSet>? replicas, CancellationToken ct, TopicId? undeleted = null) =>
+        EndTransactionsAsync(s => BranchSql.Finish(s, topic, replaced, undeleted, replicas), ct);
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<string>> ListBranchesAsync(TopicId topic, CancellationToken ct) =>

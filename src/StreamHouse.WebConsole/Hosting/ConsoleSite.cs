@@ -14,6 +14,7 @@ using Microsoft.Extensions.Logging;
 using MudBlazor;
 using MudBlazor.Services;
 using StreamHouse.WebConsole.Groups;
+using StreamHouse.WebConsole.Records;
 using StreamHouse.WebConsole.Sessions;
 using StreamHouse.WebConsole.Shell;
 
@@ -50,7 +51,7 @@ public sealed class ConsoleSite : IAsyncDisposable
         services.AddDataProtection().SetApplicationName("streamhouse").DisableAutomaticKeyGeneration();
         services.Configure<KeyManagementOptions>(keys => keys.XmlRepository = new SharedKeyRing(host.SharedKey));
         services.AddSingleton<Assets>().AddSingleton<LoginCookie>().AddSingleton<Gate>().AddScoped<ConsoleSession>();
-        services.AddScoped<LastReset>();
+        services.AddScoped<LastResets>().AddSingleton<EndedImports>();
         AddComponents(services);
         services.AddScoped<AntiforgeryStateProvider, NoFormTokens>();
         _services = services.BuildServiceProvider();

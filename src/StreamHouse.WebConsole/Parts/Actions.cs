@@ -18,24 +18,33 @@ internal static class Actions
         }
         catch (Exception e) when (e is StreamHouseException or ArgumentException)
         {
-            string doubt = e is StreamHouseException { IsOutcomeUnknown: true } ? " The change may have been made. Check before you repeat it." : "";
-            snackbar.Add(e.Message + doubt, Severity.Error, options => options.RequireInteraction = true);
+            snackbar.Add(Explain(e), Severity.Error, options => options.RequireInteraction = true);
             return false;
         }
     }
 
-    /// <summary>Asks whether the person means it.</summary>
-    /// <param name="dialogs">The tab's dialogs.</param>
+    /// <summary>Says why a change has failed, and whether it may have been made.</summary>
+    public static string Explain(Exception e) =>
+        e.Message + (e is StreamHouseException { IsOutcomeUnknown: true } ? " The change may have been made. Check before you repeat it." : "");
+
+    /// <summary>Asks whether the person means it, and takes the step. If that fails, the dialog stays open and shows the error.</summary>
     /// <param name="title">The question, such as "Delete the topic orders?".</param>
     /// <param name="text">The consequences.</param>
     /// <param name="verb">The label of the button.</param>
-    /// <param name="typed">What the person must type first. Use it for what cannot be undone.</param>
-    /// <param name="action">What the dialog does before it closes. If that fails, the dialog stays open and shows the error.</param>
-    public static async Task<bool> ConfirmAsync(
-        this IDialogService dialogs, string title, string text, string verb, string? typed = null, Func<Task>? action = null)
+    /// <param name="typed">See <see cref="Proposal.Typed"/>.</param>
+    /// <returns>Whether the step was taken.</returns>
+    public static Task<bool> ConfirmAsync(
+        this IDialogService dialogs, string title, string text, string verb, Func<CancellationToken, Task> action, string? typed = null)
     {
-        DialogParameters<ConfirmDialog> parameters =
-            new() { { d => d.Text, text }, { d => d.Verb, verb }, { d => d.Typed, typed }, { d => d.Action, action } };
+        Proposal proposal = new(text, action) { Typed = typed };
+        return dialogs.ConfirmAsync(title, verb, _ => Task.FromResult(proposal), proposal);
+    }
+
+    /// <summary>Like the other overload, for a step whose consequences the server must count.</summary>
+    public static async Task<bool> ConfirmAsync(
+        this IDialogService dialogs, string title, string verb, Func<CancellationToken, Task<Proposal>> preview, Proposal? first = null)
+    {
+        DialogParameters<ConfirmDialog> parameters = new() { { d => d.Verb, verb }, { d => d.Preview, preview }, { d => d.First, first } };
         IDialogReference dialog = await dialogs.ShowAsync<ConfirmDialog>(title, parameters);
         return await dialog.Result is { Canceled: false };
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using StreamHouse.Client.Topics;
 
 namespace StreamHouse.WebConsole.Parts;
 
@@ -16,16 +17,19 @@ internal static class Formats
     /// <summary>An exact number, such as 1,234,567.</summary>
     public static string Number(long value) => value.ToString("N0", CultureInfo.InvariantCulture);
 
+    /// <summary>Such as 1,234, "at least 1,234" or "unknown".</summary>
+    public static string AtLeast(long known, bool isPartial) => Figures.AtLeast(known, isPartial, "N0");
+
     /// <summary>Such as 1 topic or 1,234 topics.</summary>
     public static string Count(long count, string thing) => $"{Number(count)} {thing}{(count == 1 ? "" : "s")}";
 
     /// <summary>Such as "a, b, c and 2 more".</summary>
     /// <param name="names">The names, or the first of them.</param>
     /// <param name="total">The number of all names, if the list has only the first.</param>
-    public static string Names(IReadOnlyList<string> names, int total = 0)
+    public static string Names(IReadOnlyList<string> names, int total = 0, int namedMax = NamesMax)
     {
-        int others = Math.Max(total, names.Count) - NamesMax;
-        return string.Join(", ", names.Take(NamesMax)) + (others > 0 ? $" and {Number(others)} more" : "");
+        int others = Math.Max(total, names.Count) - namedMax;
+        return string.Join(", ", names.Take(namedMax)) + (others > 0 ? $" and {Number(others)} more" : "");
     }
 
     /// <summary>A rounded number, such as 1.23M.</summary>

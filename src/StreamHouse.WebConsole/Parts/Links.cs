@@ -15,6 +15,10 @@ internal static class Links
 
     public static string Replicas(string topic) => $"/replicas?topic={Uri.EscapeDataString(topic)}";
 
+    public static string Record(string topic, int partition, long offset) => $"{Records(topic)}?record={partition}-{offset}";
+
+    public static string Transaction(string id) => $"/transactions?search={Uri.EscapeDataString(id)}";
+
     public static string Schema(int id) => $"{Schemas}/ids/{id}";
 
     /// <summary>A subject often has slashes and dots, so it always goes into the query.</summary>

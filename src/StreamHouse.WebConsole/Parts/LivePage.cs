@@ -13,12 +13,21 @@ public abstract class LivePage : ComponentBase, IAsyncDisposable
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(2);
 
+    /// <summary>The client retries for a long time. The figures must not look new meanwhile.</summary>
+    private static readonly TimeSpan LateAfter = TimeSpan.FromSeconds(5);
+
     private readonly CancellationTokenSource _leaving = new();
     private CancellationTokenSource? _round;
     private (string Path, string? Identity) _shown;
 
     /// <summary>Whether there is data to show.</summary>
     public bool IsLoaded { get; private set; }
+
+    /// <summary>When the data was loaded.</summary>
+    public DateTimeOffset LoadedAt { get; private set; }
+
+    /// <summary>Whether a load has been waiting for the server for some seconds.</summary>
+    public bool IsLate { get; private set; }
 
     /// <summary>Why the last load failed. Null if it succeeded.</summary>
     public StreamHouseException? Failure { get; private set; }
@@ -171,9 +180,9 @@ public abstract class LivePage : ComponentBase, IAsyncDisposable
         }
         try
         {
-            await LoadAsync(ct);
+            await WatchAsync(LoadAsync(ct), ct);
             ct.ThrowIfCancellationRequested();
-            (IsLoaded, Failure) = (true, null);
+            (IsLoaded, Failure, LoadedAt) = (true, null, Clock.GetUtcNow());
         }
         catch (Exception e) when (ct.IsCancellationRequested && e is OperationCanceledException or StreamHouseException or ObjectDisposedException)
         {
@@ -190,6 +199,19 @@ public abstract class LivePage : ComponentBase, IAsyncDisposable
             // The client refuses a value from the address.
             (IsLoaded, Failure) = (false, new StreamHouseException(StreamHouseErrorCode.InvalidRequest, e.Message));
         }
+        IsLate = false;
         StateHasChanged();
+    }
+
+    private async Task WatchAsync(Task load, CancellationToken ct)
+    {
+        await load.WaitAsync(LateAfter, Clock, ct)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        if (!load.IsCompleted && !ct.IsCancellationRequested)
+        {
+            IsLate = true;
+            StateHasChanged();
+        }
+        await load;
     }
 }

@@ -15,6 +15,10 @@ internal static class TypedSetting
             throw new FormatException($"'{number}' is ambiguous without a unit. Write it as {number} {large} or {number} {small}, for example.");
         }
         string stored = SettingUnits.ToStored(name, typed);
+        if (UnitsOf(name) is not null && long.TryParse(stored, CultureInfo.InvariantCulture, out long negative) && negative < -1)
+        {
+            throw new FormatException("The value must not be negative.");
+        }
         if (UnitsOf(name) is var (unit, _) && !stored.Any(char.IsAsciiDigit))
         {
             throw new FormatException($"Write a number and its unit, such as 3 {unit}.");

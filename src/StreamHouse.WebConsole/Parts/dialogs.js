@@ -22,9 +22,20 @@
     focus.call(this, options);
   };
 
+  // The second click of a double click would open a second dialog, or press the button that has replaced the first.
+  document.addEventListener('click', event => {
+    if (event.detail < 2 || !event.target.closest('button') || event.target.closest('.pager, .record-more, [data-menu], [data-switch-theme]')) return;
+    event.preventDefault();
+    event.stopImmediatePropagation();
+  }, { capture: true });
+
   document.addEventListener('keydown', event => {
     const dialog = event.key === 'Enter' && event.target.closest('.mud-dialog');
     if (!dialog) return;
+    if (event.repeat && !event.target.matches('textarea')) {
+      event.preventDefault();
+      return;
+    }
     const wanted = dialog.querySelector('textarea[data-wanted]:enabled');
     if (event.ctrlKey || event.metaKey || event.target.matches('select')) {
       // A field reports its text when it loses the focus.

@@ -1,5 +1,6 @@
 using System.Text;
 using StreamHouse.Client;
+using StreamHouse.Client.Topics;
 using StreamHouse.PlainText;
 using StreamHouse.WebConsole.Parts;
 
@@ -37,6 +38,12 @@ public sealed class PayloadSchema
             return encoded.Problem is null ? encoded.Bytes.ToArray() : throw new ArgumentException(encoded.Problem);
         });
     }
+
+    /// <summary>Returns the chosen schema, or null if none is chosen.</summary>
+    /// <param name="part">"key" or "value".</param>
+    /// <exception cref="FormatException">There is no such schema.</exception>
+    internal async Task<ChosenSchema?> ChooseAsync(SchemaAdmin schemas, string part) => Subject is null ? null
+        : await UseAsync(schemas, (id, message) => Task.FromResult(new ChosenSchema(part, id, message))) ?? throw new FormatException(Problem);
 
     // The work gets the schema's id and the name of the message.
     private async Task<T?> UseAsync<T>(SchemaAdmin schemas, Func<int, string?, Task<T>> work)

@@ -26,6 +26,12 @@ internal sealed class RecordFeed(ConsoleSession session, RecordQuery query, bool
 
     public List<BrowsedRecord> Rows { get; private set; } = [];
 
+    /// <summary>The rows to find at first, if those are more than a page.</summary>
+    public int FirstRows { get; init; }
+
+    /// <summary>The earlier rows that have made room for later ones.</summary>
+    public int Dropped { get; private set; }
+
     public bool IsLive => _query.Order == RecordOrder.Live;
 
     public bool IsRunning { get; private set; }
@@ -51,8 +57,8 @@ internal sealed class RecordFeed(ConsoleSession session, RecordQuery query, bool
     {
         if (!IsLive && Rows.Count >= _wanted)
         {
-            Rows = Rows.Count >= RowsMax ? Rows[PageRows..] : Rows;
-            _wanted = Rows.Count + PageRows;
+            (Rows, Dropped) = Rows.Count >= RowsMax ? (Rows[PageRows..], Dropped + PageRows) : (Rows, Dropped);
+            _wanted = Math.Max(Rows.Count + PageRows, FirstRows);
         }
         (IsRunning, Failure) = (true, null);
         try

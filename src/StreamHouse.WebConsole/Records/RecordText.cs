@@ -49,10 +49,6 @@ internal static class RecordText
     public static string Time(long ms) => ms >= 0 && ms <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
         ? Formats.ExactTime(DateTimeOffset.FromUnixTimeMilliseconds(ms)) : Formats.None;
 
-    /// <summary>Returns the error of a dead letter. Null for other records.</summary>
-    public static string? ErrorOf(BrowsedRecord record) =>
-        record.Headers.FirstOrDefault(header => header.Key == DeadLetterHeaders.Error) is { Value: { } error } ? Plain(error.Span) : null;
-
     public static string NameOf(ValueFormat format) => format == ValueFormat.Json ? "JSON" : format.ToString();
 
     public static string Count(int records) => records == 1 ? "1 record" : $"{Formats.Number(records)} records";

@@ -11,6 +11,7 @@ namespace StreamHouse.WebConsole.Records;
 public sealed partial class RecordsPage
 {
     private const int OpenBytesMax = 256 * 1024;
+    private const int ExportedRowsMax = 500, ExportedBytesMax = 1 << 20;
     private const int TopicMarkChars = 8;
 
     private static readonly string[] Orders = ["Newest", "Oldest", "Live"], Views = ["Decoded", "Text", "Hex", "MessagePack"];
@@ -25,11 +26,11 @@ public sealed partial class RecordsPage
     private RecordFeed? _feed;
     private CancellationTokenSource? _running;
     private RecordRules? _rules;
-    private string? _topicMark;
+    private string? _topicMark, _readOnly;
     private BrowsedRecord? _open;
     private RecordPosition? _lookedUp;
     private ElementReference _heading;
-    private bool _mayReplay, _mustFocus;
+    private bool _mayReplay, _mustFocus, _isImporting;
 
     /// <summary>The topic's name.</summary>
     [Parameter] public string Topic { get; set; } = "";
@@ -74,12 +75,12 @@ public sealed partial class RecordsPage
     // A link to a record ends with a part of its topic's id, because a later topic of the same name has another record there.
     private bool IsLinkToOtherTopic => Record?.Split('-') is [_, _, var mark] && mark != _topicMark;
 
-    private RecordsScript Script => field ??= new(Browser, Snackbar);
+    private RecordsScript Script => field ??= new(Browser, Snackbar, StateHasChanged);
 
     private ValueDecoding Decoding =>
         View switch { "text" or "hex" => ValueDecoding.None, "messagepack" => ValueDecoding.MessagePack, _ => ValueDecoding.Automatic };
 
-    private bool MayWrite => Session.May(AccessOperation.Write, AccessResource.Topic, Topic);
+    private bool MayWrite => _readOnly != Topic && Session.May(AccessOperation.Write, AccessResource.Topic, Topic);
 
     private int MaskCount => _rules?.Masks is { } masks ? masks.Paths.Count + masks.Headers.Count + masks.Patterns.Count + (masks.Key ? 1 : 0) : 0;
 
@@ -90,7 +91,8 @@ public sealed partial class RecordsPage
 
     private string Status => string.Join(" · ", new[]
     {
-        RecordText.Count(_feed!.Rows.Count),
+        RecordText.Count(_feed!.Dropped + _feed.Rows.Count),
+        _feed.Dropped > 0 ? $"the last {_feed.Rows.Count} are shown" : null,
         SelectedCount > 0 ? $"{SelectedCount} selected" : null,
         _feed.IsLive ? null : $"{Formats.Number(_feed.Scanned)} of {Formats.Number(_feed.Scanned + _feed.Remaining)} offsets read",
         _feed.IsLive && _form.HasConditions ? $"{Formats.Number(_feed.Scanned)} new offsets searched" : null,
@@ -115,6 +117,11 @@ public sealed partial class RecordsPage
             Partitions = Partitions, Offset = Offset, Since = Since, Until = Until,
             ExactKey = Exact is not null, IgnoreCase = AnyCase is not null,
         };
+        if (_form.FixTimes(Clock.GetUtcNow()) is var fixedForm && fixedForm != _form)
+        {
+            SetQuery(fixedForm.ToAddress());
+            return Task.CompletedTask;
+        }
         OpenPosition = Record?.Split('-') is [var p, var o, ..] && int.TryParse(p, out int partition) && long.TryParse(o, out long offset)
             ? new RecordPosition(partition, offset) : null;
         return base.OnParametersSetAsync();
@@ -127,6 +134,9 @@ public sealed partial class RecordsPage
         if (_searched != wanted)
         {
             Stop();
+
+            // Another view of the same search keeps its rows and their ticks.
+            bool isSameSearch = _searched is var (topic, form, order, _) && (topic, form, order) == (Topic, _form, Order);
             _searched = null;
             RecordQuery query = _form.ToQuery(Topic, Clock.GetUtcNow()) with
             {
@@ -137,8 +147,9 @@ public sealed partial class RecordsPage
             ct.ThrowIfCancellationRequested();
             _mayReplay = Session.MayAny(AccessOperation.Write, AccessResource.Topic);
             (_query, _marks, _round) = (query, _form.ToMarks(), _round + 1);
-            _selected.Clear();
-            (_searched, _feed) = (wanted, new RecordFeed(Session, query, _form.HasConditions, Clock, StateHasChanged));
+            _selected.RemoveWhere(_ => !isSameSearch);
+            RecordFeed feed = new(Session, query, _form.HasConditions, Clock, StateHasChanged) { FirstRows = isSameSearch ? _feed!.Rows.Count : 0 };
+            (_searched, _feed) = (wanted, feed);
             Run();
         }
         RecordPosition? position = OpenPosition;
@@ -189,6 +200,7 @@ public sealed partial class RecordsPage
     private void Search(SearchForm form)
     {
         _searched = null;
+        form = form.FixTimes(Clock.GetUtcNow());
         if (form.ToAddress().Select(field => $"{field.Value}").SequenceEqual(_form.ToAddress().Select(field => $"{field.Value}")))
         {
             _ = RefreshAsync();
@@ -203,7 +215,10 @@ public sealed partial class RecordsPage
     private void Open(RecordPosition position)
     {
         _mustFocus = true;
-        SetQuery("record", $"{position.Partition}-{position.Offset}-{_topicMark}");
+
+        // The first record gets an entry in the history, so that Back closes it.
+        string address = Navigation.GetUriWithQueryParameter("record", $"{position.Partition}-{position.Offset}-{_topicMark}");
+        Navigation.NavigateTo(address, replace: OpenPosition is not null);
     }
 
     private void Toggle(RecordPosition position)
@@ -225,7 +240,9 @@ public sealed partial class RecordsPage
     private async Task ImportAsync()
     {
         // A failed or cancelled import has written records too.
+        _isImporting = true;
         await ShowAsync<ImportDialog>($"Import into {Topic}", restarts: false, new() { { d => d.Topic, Topic } });
+        _isImporting = false;
         await RestartAsync();
     }
 
@@ -256,18 +273,32 @@ public sealed partial class RecordsPage
         }
     }
 
-    // An import writes the lines in their order, so the oldest must come first.
-    private Task ExportAsync(RecordPosition[] positions, bool isDownload) => ExportAsync(
-        Order == "oldest" ? positions : [.. Enumerable.Reverse(positions)], static record => record.ToJson() + "\n",
-        isDownload ? $"{Topic}.jsonl" : null);
+    // Without a selection, a download repeats the search, because the page has only some of the matches.
+    private Task DownloadAsync() => SelectedCount > 0 || _feed!.IsLive ? ExportRowsAsync($"{Topic}.jsonl") : Script.ExportAsync(
+        new RecordExport(
+            Client.Records.SearchAsync(_query! with { Limit = ExportedRowsMax, BytesMax = ExportedBytesMax }).SelectMany(page => page.Records), LineOf,
+            $"{Topic}.jsonl") { IsReversed = Order != "oldest" },
+        Leaving);
 
-    private Task CopyValueAsync(RecordPosition position) => ExportAsync([position], ValueOf, file: null);
+    private Task ExportRowsAsync(string? file) => Script.ExportAsync(
+        Export(Chosen, LineOf, file) with
+        {
+            IsReversed = Order != "oldest",
+            IsPartial = SelectedCount == 0 && (!_feed!.IsComplete || _feed.Dropped > 0),
+        },
+        Leaving);
+
+    private Task CopyValueAsync(RecordPosition position) => Script.ExportAsync(Export([position], ValueOf, file: null), Leaving);
+
+    private Task DownloadAsync(RecordPosition position) =>
+        Script.ExportAsync(Export([position], LineOf, $"{Topic}-{position.Partition}-{position.Offset}.jsonl"), Leaving);
+
+    private static string LineOf(BrowsedRecord record) => record.ToJson() + "\n";
 
     private string ValueOf(BrowsedRecord record) => View == "hex" || record.Format == ValueFormat.Binary
         ? Convert.ToHexStringLower(record.Value.GetValueOrDefault().Span) : Encoding.UTF8.GetString(record.Value.GetValueOrDefault().Span);
 
     // The rows hold only the beginnings of their records.
-    private Task ExportAsync(RecordPosition[] positions, Func<BrowsedRecord, string> format, string? file) => Script.ExportAsync(
-        Client.Records.LookupAsync(Topic, positions, Decoding, ct: Leaving), positions.Length, format, file,
-        isPartial: file is not null && SelectedCount == 0 && !_feed!.IsComplete);
+    private RecordExport Export(RecordPosition[] positions, Func<BrowsedRecord, string> format, string? file) =>
+        new(Client.Records.LookupAsync(Topic, positions, Decoding), format, file) { Expected = positions.Length };
 }

@@ -1,65 +1,107 @@
-using System.Text;
 using Microsoft.JSInterop;
 using MudBlazor;
 using StreamHouse.Client;
+using StreamHouse.WebConsole.Parts;
 
 namespace StreamHouse.WebConsole.Records;
 
-/// <summary>Calls records.js, which copies and saves records in the browser.</summary>
-internal sealed class RecordsScript(IJSRuntime browser, ISnackbar snackbar)
+/// <summary>What to copy or to download.</summary>
+/// <param name="Records">The records.</param>
+/// <param name="Format">Returns the text of one.</param>
+/// <param name="File">The name of the download. Without it, the records go to the clipboard.</param>
+internal sealed record RecordExport(IAsyncEnumerable<BrowsedRecord> Records, Func<BrowsedRecord, string> Format, string? File)
 {
-    private bool _isExporting;
+    /// <summary>The number of records, if it is known.</summary>
+    public int Expected { get; init; }
 
-    /// <summary>Passes records to the browser, a few at a time. Without a file, they go to the clipboard.</summary>
-    public async Task ExportAsync(
-        IAsyncEnumerable<BrowsedRecord> records, int expected, Func<BrowsedRecord, string> format, string? file, bool isPartial)
+    /// <summary>Whether the records come newest first. An import writes the lines in their order, so the oldest must come first.</summary>
+    public bool IsReversed { get; init; }
+
+    /// <summary>Whether the search has more matches.</summary>
+    public bool IsPartial { get; init; }
+}
+
+/// <summary>Calls records.js, which copies and saves records in the browser.</summary>
+/// <param name="changed">Renders the page.</param>
+internal sealed class RecordsScript(IJSRuntime browser, ISnackbar snackbar, Action changed)
+{
+    // The browser holds the whole file in its memory.
+    private const long CharsMax = 256L << 20;
+    private const int PartChars = 256 << 10;
+
+    private CancellationTokenSource? _running;
+
+    /// <summary>The records of the running export so far. Null while none runs.</summary>
+    public int? Exported { get; private set; }
+
+    public void Stop() => _running?.Cancel();
+
+    /// <summary>Passes records to the browser, a few at a time, and says what the result lacks.</summary>
+    public async Task ExportAsync(RecordExport export, CancellationToken ct)
     {
-        if (_isExporting)
+        if (_running is not null)
         {
             return;
         }
-        _isExporting = true;
+        using CancellationTokenSource running = _running = CancellationTokenSource.CreateLinkedTokenSource(ct);
         try
         {
-            (int count, int cut, bool isWhole) = (0, 0, await CallAsync("begin"));
-            StringBuilder text = new();
-            await foreach (BrowsedRecord record in records)
-            {
-                (count, cut) = (count + 1, cut + (record.IsCut ? 1 : 0));
-                if (text.Append(format(record)).Length > 256 * 1024)
-                {
-                    isWhole = isWhole && await CallAsync("add", text.ToString());
-                    text.Clear();
-                }
-            }
-            isWhole = isWhole && await CallAsync("add", text.ToString()) && await CallAsync(file is null ? "copy" : "save", file);
-            string done =
-                $"{(file is null ? "Copied" : "Downloaded")} {RecordText.Count(count)}." + (isPartial ? " These are only the rows on this page." : "")
-                + (cut > 0 ? $" Cut at 1 MiB: {cut}." : "")
-                + (count < expected ? $" Removed meanwhile: {expected - count}." : "");
+            Exported = 0;
+            string lack = await CollectAsync(export, running.Token);
+            await RequireAsync(export.File is null ? "copy" : "save", export.File);
             snackbar.Add(
-                isWhole ? done : "The browser has refused the records.", !isWhole ? Severity.Error : cut > 0 ? Severity.Warning : Severity.Success);
+                $"{(export.File is null ? "Copied" : "Downloaded")} {RecordText.Count(Exported.Value)}.{lack}",
+                lack.Length > 0 ? Severity.Warning : Severity.Success, shown => shown.RequireInteraction = lack.Length > 0);
         }
-        catch (StreamHouseException e)
+        catch (OperationCanceledException) when (running.IsCancellationRequested)
+        {
+            await CallAsync("begin");
+        }
+        catch (Exception e) when (e is StreamHouseException or IOException)
         {
             snackbar.Add(e.Message, Severity.Error);
         }
         finally
         {
-            _isExporting = false;
+            (_running, Exported) = (null, null);
         }
     }
 
-    public async Task<bool> CallAsync(string function, object? argument = null)
+    public Task<bool> CallAsync(string function, params object?[] arguments) => browser.TryCallAsync($"streamhouse.records.{function}", arguments);
+
+    private async Task RequireAsync(string function, params object?[] arguments) =>
+        _ = await CallAsync(function, arguments) ? true : throw new IOException("The browser has refused the records.");
+
+    // Returns the sentences about what is missing.
+    private async Task<string> CollectAsync(RecordExport export, CancellationToken ct)
     {
-        try
+        await RequireAsync("begin");
+        (long chars, long sent, int cut, bool isFull) = (0, 0, 0, false);
+        List<string> part = [];
+        await foreach (BrowsedRecord record in export.Records.WithCancellation(ct))
         {
-            await browser.InvokeVoidAsync($"streamhouse.records.{function}", argument);
-            return true;
+            if (isFull = chars > CharsMax)
+            {
+                break;
+            }
+            part.Add(export.Format(record));
+            (Exported, cut, chars) = (Exported + 1, cut + (record.IsCut ? 1 : 0), chars + part[^1].Length);
+            if (chars - sent > PartChars)
+            {
+                await SendAsync();
+            }
         }
-        catch (Exception e) when (e is JSException or JSDisconnectedException or OperationCanceledException)
+        await SendAsync();
+        return (isFull ? " There are more, but a download ends at 256 MiB. Narrow the search, or use streamctl consume." : "")
+            + (export.IsPartial ? " These are only the rows on this page." : "")
+            + (cut > 0 ? $" Cut at 1 MiB: {cut}." : "")
+            + (!isFull && Exported < export.Expected ? $" Removed meanwhile: {export.Expected - Exported}." : "");
+
+        async Task SendAsync()
         {
-            return false;
+            await RequireAsync("add", string.Concat(export.IsReversed ? Enumerable.Reverse(part) : part), export.IsReversed);
+            (part, sent) = ([], chars);
+            changed();
         }
     }
 }

@@ -1,6 +1,6 @@
-using System.Globalization;
 using StreamHouse.Client;
 using StreamHouse.PlainText;
+using StreamHouse.WebConsole.Parts;
 
 namespace StreamHouse.WebConsole.Records;
 
@@ -46,6 +46,12 @@ public sealed record SearchForm
         ("since", Since), ("until", Until), ("exact", ExactKey ? "1" : null), ("anycase", IgnoreCase ? "1" : null),
     ];
 
+    /// <summary>Replaces ages by times, so that a link finds the same records later.</summary>
+    internal SearchForm FixTimes(DateTimeOffset now) => this with { Since = TypedValues.FixTime(Since, now), Until = TypedValues.FixTime(Until, now) };
+
+    /// <summary>Removes the spaces around the texts. A pasted text often has one.</summary>
+    internal SearchForm Trim() => this with { Text = Text?.Trim(), Key = Key?.Trim() };
+
     internal Highlights ToMarks() => new(new(Key, IgnoreCase), new(Text, IgnoreCase, Regex), new(HeaderText.Split(Header ?? "")?.Value, IgnoreCase));
 
     /// <exception cref="ArgumentException">A field is invalid.</exception>
@@ -54,9 +60,7 @@ public sealed record SearchForm
         Text = Text, Key = Key, Header = Header, JsonPath = Path, Regex = Regex, ExactKey = ExactKey, IgnoreCase = IgnoreCase,
         Partitions =
             [.. (Partitions ?? "").Split([',', ' '], StringSplitOptions.RemoveEmptyEntries).SelectMany(ParsePartitions).Take(PartitionsMax + 1)],
-        Offset = string.IsNullOrWhiteSpace(Offset) ? null
-            : long.TryParse(Offset, NumberStyles.Integer | NumberStyles.AllowThousands, CultureInfo.InvariantCulture, out long offset) ? offset
-            : throw new ArgumentException($"'{Offset}' is not an offset."),
+        Offset = string.IsNullOrWhiteSpace(Offset) ? null : TypedValues.Whole(Offset),
         Since = ParseTime(Since, now), Until = ParseTime(Until, now),
     };
 
@@ -65,5 +69,6 @@ public sealed record SearchForm
             ? Enumerable.Range(first, Math.Min(last - first, PartitionsMax) + 1)
             : throw new ArgumentException($"'{text}' is not a partition. Write numbers or ranges, such as 0, 4-7.");
 
-    private static DateTimeOffset? ParseTime(string? text, DateTimeOffset now) => string.IsNullOrWhiteSpace(text) ? null : Times.Parse(text, now);
+    private static DateTimeOffset? ParseTime(string? text, DateTimeOffset now) =>
+        string.IsNullOrWhiteSpace(text) ? null : TypedValues.Time(text, now);
 }

@@ -17,7 +17,7 @@
 
   streamhouse.records = {
     begin: () => { parts = []; },
-    add: text => { parts.push(text); },
+    add: (text, isEarlier) => { parts[isEarlier ? 'unshift' : 'push'](text); },
     copy: () => (navigator.clipboard ? navigator.clipboard.writeText(take().join('')) : copyBySelection(take().join(''))),
     save: name => {
       const href = URL.createObjectURL(new Blob(take(), { type: 'application/x-ndjson' }));

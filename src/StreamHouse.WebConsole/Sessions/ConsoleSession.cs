@@ -57,6 +57,12 @@ public sealed class ConsoleSession(AuthenticationStateProvider authentication, I
         return _client?.DisposeAsync() ?? ValueTask.CompletedTask;
     }
 
+    /// <inheritdoc cref="IConsoleUser.ConfirmPasswordAsync"/>
+    internal Task ConfirmPasswordAsync(string password, CancellationToken ct) => User.ConfirmPasswordAsync(password, ct);
+
+    /// <summary>Creates a client for work that must end in order after the tab has gone. The caller disposes it.</summary>
+    internal StreamHouseClient CreateClient() => User.CreateClient();
+
     internal async Task StartAsync() => _user = ((ConsoleIdentity)(await authentication.GetAuthenticationStateAsync()).User.Identity!).User;
 
     internal void SetVisible(bool isVisible)

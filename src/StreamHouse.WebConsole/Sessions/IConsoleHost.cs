@@ -21,6 +21,9 @@ public interface IConsoleHost
     /// <summary>Whether the server runs alone. Only such a server has topics of the durability local.</summary>
     bool IsAlone { get; }
 
+    /// <summary>Whether the server has failed to confirm its view of the cluster for some seconds.</summary>
+    bool IsViewOld { get; }
+
     /// <summary>Whether some servers hold replicas, which quorum topics need.</summary>
     bool HasReplicas { get; }
 
@@ -60,6 +63,10 @@ public interface IConsoleUser
 
     /// <summary>Whether the server would allow an operation on at least one resource of a kind.</summary>
     bool MayAny(AccessOperation operation, AccessResource resource);
+
+    /// <summary>Checks the user's present password.</summary>
+    /// <exception cref="StreamHouseException">It is wrong, or there were too many attempts.</exception>
+    Task ConfirmPasswordAsync(string password, CancellationToken ct);
 
     /// <summary>Creates a client that acts as this user, from the browser's address.</summary>
     StreamHouseClient CreateClient();

@@ -32,6 +32,7 @@ window.streamhouse = {};
   };
 
   streamhouse.setTitle = title => { document.title = title; };
+  streamhouse.reveal = element => element?.scrollIntoView({ block: 'nearest' });
 
   function showConnection(text) {
     const banner = document.getElementById('connection');
@@ -79,7 +80,9 @@ window.streamhouse = {};
   document.addEventListener('DOMContentLoaded', () => {
     // After a logout, the other tabs of this browser must not stay logged in.
     const logins = new BroadcastChannel('logins');
-    if (document.querySelector('[data-login]')) logins.postMessage('ended');
+    if (document.querySelector('[data-login]') && sessionStorage.getItem('leaving')) logins.postMessage('ended');
+    sessionStorage.removeItem('leaving');
+    document.addEventListener('submit', ({ target }) => target.matches('[action="/logout"]') && sessionStorage.setItem('leaving', '1'));
     if (!window.Blazor) return;
     logins.onmessage = () => location.reload();
     start();

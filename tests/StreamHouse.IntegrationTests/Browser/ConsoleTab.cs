@@ -10,6 +10,7 @@ public sealed class ConsoleTab
 {
     public const int Width = 1280;
     public const int Height = 800;
+    public const int LowHeight = 570;
     public const float PatienceMs = 60_000;
 
     private static readonly string Pictures = Path.Combine(GuidePages.Root, "artifacts", "screenshots");
@@ -100,8 +101,8 @@ public sealed class ConsoleTab
     }
 
     /// <summary>
-    /// Checks the page as it is now: with axe in light and dark, and that it fits into 360 pixels. Saves NAME-light.png, NAME-dark.png and
-    /// NAME-narrow.png in artifacts/screenshots.
+    /// Checks the page as it is now: with axe in light and dark, and that it fits into 360 pixels. Saves NAME-light.png, NAME-dark.png,
+    /// NAME-low.png and NAME-narrow.png in artifacts/screenshots.
     /// </summary>
     public async Task InspectAsync(string name)
     {
@@ -116,6 +117,8 @@ public sealed class ConsoleTab
         await SaveAsync($"{name}-light");
         problems.AddRange(await RunAxeAsync("light"));
 
+        await Page.SetViewportSizeAsync(Width, LowHeight);
+        await SaveAsync($"{name}-low");
         await Page.SetViewportSizeAsync(360, Height);
         await SaveAsync($"{name}-narrow");
         int width = await Page.EvaluateAsync<int>("document.documentElement.scrollWidth");

@@ -59,7 +59,7 @@ public sealed class StreamctlWatchTests
         {
             long offset = committed.Dequeue() ?? throw new StreamHouseException(StreamHouseErrorCode.Unavailable, "Gone.", isRetriable: true);
             await (committed.Count == 0 ? interrupt.CancelAsync() : Task.CompletedTask);
-            return [new PartitionLag(new("orders", 0), offset, 0, 100, null)];
+            return [new PartitionLag(new("orders", 0), offset, 0, 100, 100 - offset, null)];
         }
     }
 }

@@ -51,6 +51,9 @@ public sealed class GroupDiagnosisTests
         ConsumerGroupMember[] all = [.. Enumerable.Range(0, members).Select(i => new ConsumerGroupMember($"m{i}", null, "app", "host", []))];
         return new GroupSample(
             new ConsumerGroupDetails("g", members == 0 ? ConsumerGroupState.Empty : ConsumerGroupState.Stable, "consumer", "range", 1, "", all),
-            [.. partitions.Select((p, i) => new PartitionLag(new("t", i), p.Committed, 0, p.End, members == 0 ? null : all[i % members]))]);
+            [
+                .. partitions.Select((p, i) => new PartitionLag(
+                    new("t", i), p.Committed, 0, p.End, p.End - p.Committed, members == 0 ? null : all[i % members].MemberId)),
+            ]);
     }
 }

@@ -53,6 +53,7 @@ internal sealed class MirrorViews(LinkServices services, Copiers copiers)
         return new MirrorInfo(topic.Name, mirror.Link, mirror.Source, isPromoting ? MirroringState.Promoting : worst, problem)
         {
             Groups = mirror.Groups, CopiesAcls = mirror.CopiesAcls, BytesPerSecond = mirror.BytesPerSecond, IsForced = mirror.IsForced,
+            IsPromoting = mirror.Phase == MirrorPhase.Sealing,
             Warnings = [.. Warnings.Split(mirror.RecordWarnings), .. Warnings.Split(mirror.GroupWarnings), .. Warnings.OfQueues(queues, partitions)],
             LagOffsets = partitions.Sum(static p => p.LagOffsets),
             Lag = partitions.Max(static p => p.Lag),

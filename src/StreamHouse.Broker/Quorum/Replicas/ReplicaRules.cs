@@ -69,6 +69,8 @@ internal sealed class ReplicaRules(
                 + $"These do: {string.Join(", ", view.Holders.Select(h => $"{h.NodeId} ({h.AgentId})"))}."),
             { State: HolderState.Leaving } leaving when present?.Find(leaving.Id) is null =>
                 throw Invalid($"Server '{leaving.AgentId}' is leaving the cluster. Name one that stays."),
+            var added when present is not null && present.Find(added.Id) is null && view.FindServerOf(added.Id) is { IsDraining: true } =>
+                throw Invalid($"Server '{added.AgentId}' is drained, so it takes no replicas. Undo its drain, or name another one."),
             var holder => holder.Id,
         })];
     }

@@ -96,6 +96,7 @@ internal sealed class BranchMaker(
                 topic, checkpoint.Entry, rows.Leases.Sum(lease => lease.EndOffset - lease.LogStartOffset),
                 (deleted is null ? present : replaced) is { } later ? await CountLaterAsync(later, rows, request.Replaces, ct) : 0,
                 Array.ConvertAll(groups, Unqualified), index.Incomplete.GetValueOrDefault(rows.Topic.Id.Value, []));
+            AgreedLoss.Check(request.LaterRecordsMax, result.LaterRecords);
             if (!request.IsDryRun)
             {
                 await request.Prepare(topic);
@@ -119,7 +120,14 @@ internal sealed class BranchMaker(
             {
                 await RefuseReadersAsync(request, ct);
                 RequireSameSeal(replaced);
-                await topics.FinishBranchAsync(topic, replaced, factor, CancellationToken.None);
+                if (request.LaterRecordsMax is not null && replaced is not null)
+                {
+                    AgreedLoss.Check(request.LaterRecordsMax, await CountLaterAsync(replaced, rows, isReplaced: true, ct));
+                }
+
+                // Under another name it is a copy, which may lack the offsets of some groups.
+                TopicId? undeleted = deleted is not null && request.Name == request.Source ? rows.Topic.Id : null;
+                await topics.FinishBranchAsync(topic, replaced, undeleted, factor, CancellationToken.None);
             }
         }
     }

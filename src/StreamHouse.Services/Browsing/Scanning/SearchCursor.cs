@@ -11,6 +11,19 @@ internal readonly record struct OffsetRange(long From, long To)
     public long Count => To - From;
 }
 
+/// <summary>A search from the newest record back to an end time reads the likely offsets first, and then the later ones.</summary>
+internal enum SearchPass
+{
+    /// <summary>The search needs no other pass.</summary>
+    Only,
+
+    /// <summary>Later offsets remain after this pass.</summary>
+    First,
+
+    /// <summary>It looks for records whose times are out of order.</summary>
+    Late,
+}
+
 /// <summary>The remaining offsets of a search. The client keeps it, so that any server can continue.</summary>
 /// <param name="Skipped">The number of partitions that are complete.</param>
 /// <param name="Ranges">The ranges of the next partitions. Empty if the search has not begun them.</param>
@@ -21,10 +34,13 @@ internal sealed record SearchCursor(int Skipped, IReadOnlyList<OffsetRange> Rang
 
     private const byte PlainVersion = 1;
     private const byte HistoryVersion = 2;
+    private const int PassShift = 4;
     private const long OffsetMax = long.MaxValue / PartitionsMax;
 
     /// <summary>The history of the ranges. Null without ranges, and in a cursor that a server before 0.7 can read.</summary>
     public CursorHistory? History { get; init; }
+
+    public SearchPass Pass { get; init; }
 
     /// <exception cref="FormatException">The text is not a cursor of this topic.</exception>
     public static SearchCursor Parse(string text, TopicId topic)
@@ -36,8 +52,8 @@ internal sealed record SearchCursor(int Skipped, IReadOnlyList<OffsetRange> Rang
         try
         {
             using BinaryReader reader = new(new MemoryStream(Base64Url.DecodeFromChars(text)));
-            byte version = reader.ReadByte();
-            bool isOwn = version is PlainVersion or HistoryVersion && new Guid(reader.ReadBytes(16)) == topic.Value;
+            (int pass, int version) = Math.DivRem((int)reader.ReadByte(), 1 << PassShift);
+            bool isOwn = Enum.IsDefined((SearchPass)pass) && version is PlainVersion or HistoryVersion && new Guid(reader.ReadBytes(16)) == topic.Value;
             int skipped = reader.Read7BitEncodedInt();
             string mark = version == HistoryVersion ? Encoding.ASCII.GetString(reader.ReadBytes(reader.ReadByte())) : "";
             List<long> epochs = [];
@@ -51,7 +67,7 @@ internal sealed record SearchCursor(int Skipped, IReadOnlyList<OffsetRange> Rang
             isOwn &= mark.Length == 0 || ReadHistory.IsMark(mark);
             CursorHistory? history = version == HistoryVersion ? new(mark.Length == 0 ? null : mark, epochs) : null;
             return isOwn && skipped >= 0 && ranges.Count <= PartitionsMax && ranges.All(r => r.From >= 0 && r.From <= r.To && r.To < OffsetMax)
-                ? new SearchCursor(skipped, ranges) { History = history } : throw new FormatException();
+                ? new SearchCursor(skipped, ranges) { History = history, Pass = (SearchPass)pass } : throw new FormatException();
         }
         catch (Exception e) when (e is FormatException or IOException or ArgumentException)
         {
@@ -63,7 +79,7 @@ internal sealed record SearchCursor(int Skipped, IReadOnlyList<OffsetRange> Rang
     {
         using MemoryStream bytes = new();
         using BinaryWriter writer = new(bytes);
-        writer.Write(History is null ? PlainVersion : HistoryVersion);
+        writer.Write((byte)(((int)Pass << PassShift) | (History is null ? PlainVersion : HistoryVersion)));
         writer.Write(topic.Value.ToByteArray());
         writer.Write7BitEncodedInt(Skipped);
         if (History is not null)

@@ -11,7 +11,7 @@ namespace StreamHouse.Services.Browsing.Scanning;
 /// <summary>Finds the offsets that a search must read.</summary>
 internal sealed class SearchRanges(IPartitions log, TopicDescription topic, SearchRecordsRequest request, CancellationToken ct)
 {
-    /// <summary>A search reads so many offsets beyond the first record at its end time, because timestamps can be out of order.</summary>
+    /// <summary>The first pass reads so many offsets beyond the first record at its end time, because timestamps can be out of order.</summary>
     private const long LateOffsetsMax = 100_000;
 
     // Shorter than the timeouts of clients and proxies.
@@ -20,8 +20,11 @@ internal sealed class SearchRanges(IPartitions log, TopicDescription topic, Sear
     // Lookups that run together share their reads of the metadata. But each search by time may load a part of an object.
     private int LookupsMax => request.HasSinceMs || request.HasUntilMs ? 8 : SearchCursor.PartitionsMax;
 
-    /// <summary>Finds the ranges of a new search.</summary>
-    public async Task<OffsetRange[]> FindAsync(int[] partitions, ChunkReader reader)
+    /// <summary>Whether <see cref="FindAsync(int[], ChunkReader, bool)"/> has left offsets to <see cref="SearchPass.Late"/>.</summary>
+    public bool HasLeftLate { get; private set; }
+
+    /// <summary>Finds the ranges of a new search, or those of its late pass.</summary>
+    public async Task<OffsetRange[]> FindAsync(int[] partitions, ChunkReader reader, bool isLate)
     {
         OffsetPatience patience = new();
         List<OffsetRange> ranges = [];
@@ -31,7 +34,9 @@ internal sealed class SearchRanges(IPartitions log, TopicDescription topic, Sear
             foreach ((int partition, (OffsetRange range, long cut)) in some.Zip(found))
             {
                 bool mayCut = cut < range.To && await HasEndedAsync(reader, partition, range with { From = cut });
-                ranges.Add(mayCut ? new OffsetRange(Math.Min(range.From, cut), cut) : range);
+                long border = mayCut ? Math.Max(range.From, cut) : range.To;
+                HasLeftLate |= !isLate && border < range.To;
+                ranges.Add(isLate ? range with { From = border } : range with { To = border });
             }
         }
         return [.. ranges];
@@ -79,7 +84,7 @@ internal sealed class SearchRanges(IPartitions log, TopicDescription topic, Sear
             return (new OffsetRange(end, end), end);
         }
         long from = request.HasSinceMs ? await FindTimeAsync(request.SinceMs) : await AskAsync(OffsetQuery.Earliest, -1);
-        long cut = request.HasUntilMs ? await FindTimeAsync(request.UntilMs) + LateOffsetsMax : end;
+        long cut = request is { HasUntilMs: true, Order: SearchOrder.Unspecified } ? await FindTimeAsync(request.UntilMs) + LateOffsetsMax : end;
         long to = end;
         if (request.HasOffset)
         {

@@ -48,7 +48,6 @@ internal static class GrpcRows
         Row("Insight/GetTimeline", new GetTimelineRequest(), OnCluster(Describe)),
         Row("Inspection/SearchTopics", _ => new SearchTopicsRequest(), Topic, OnTopic(Describe)),
         Row("Inspection/ListPartitions", new ListPartitionsRequest { Topic = Topic }, OnTopic(Describe)),
-        Row("Inspection/ListLogEnds", _ => new ListLogEndsRequest { Topics = { Topic } }, Topic, OnTopic(Describe)),
         Row("Inspection/ListTopicSettings", new ListTopicSettingsRequest { Topic = Topic }, OnTopic(DescribeConfigs)),
         Row("Inspection/MapObjects", new MapObjectsRequest { Topic = Topic }, OnTopic(Describe)),
         Row("Inspection/SearchGroups", _ => new SearchGroupsRequest(), Group, OnGroup(Describe)),
