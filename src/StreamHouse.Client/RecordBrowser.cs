@@ -120,9 +120,12 @@ public sealed class RecordBrowser
     // The server orders the records of one request. Only several requests need their times here.
     private async Task<IEnumerable<RecordPosition>> OrderAsync(string topic, RecordPosition[] positions, CancellationToken ct)
     {
-        Dictionary<RecordPosition, long> times = positions.Length <= PositionsMax ? [] :
-            await LookupAsync(topic, positions, ValueDecoding.None, bytesMax: 1, ct)
-                .ToDictionaryAsync(record => record.Position, record => record.TimestampMs, cancellationToken: ct).OffContext();
+        Dictionary<RecordPosition, long> times = [];
+        RecordPosition[] asked = positions.Length > PositionsMax ? positions : [];
+        await foreach (BrowsedRecord record in LookupAsync(topic, asked, ValueDecoding.None, bytesMax: 1, ct).OffContext())
+        {
+            times[record.Position] = record.TimestampMs;
+        }
         return TimeOrder.Of(positions.Select(p => (p.Partition, p.Offset, times.GetValueOrDefault(p))))
             .Select(p => new RecordPosition(p.Partition, p.Offset));
     }

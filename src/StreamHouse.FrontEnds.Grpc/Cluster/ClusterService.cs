@@ -4,7 +4,6 @@ using StreamHouse.Contracts.Cluster;
 using StreamHouse.FrontEnds.Grpc.Security;
 using StreamHouse.Rpc.V1;
 using StreamHouse.Services.Messages;
-using StreamHouse.Services.Nodes;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Rights;
 using StreamHouse.Services.Security.Web;
@@ -118,7 +117,7 @@ internal sealed class ClusterService(IBroker broker, IHostApplicationLifetime li
     }
 
     public override async Task<ListNodesResponse> ListNodes(ListNodesRequest request, ServerCallContext context) =>
-        AnswerMessages.ToMessage(await RaftNodes.ListAsync(broker, context.Caller(), nodes, context.CancellationToken));
+        AnswerMessages.ToMessage(await new CheckedCluster(broker, context.Caller()).ListNodesAsync(nodes, context.CancellationToken));
 
     public override async Task<CheckNodesResponse> CheckNodes(CheckNodesRequest request, ServerCallContext context)
     {

@@ -68,7 +68,7 @@ internal sealed class InspectionService(IBroker broker, TimeProvider clock, Flee
             request.HasLimit ? request.Limit : null, context.CancellationToken);
         return new SearchGroupsResponse
         {
-            IsComplete = broker.Server.ForwardsAll || broker.Cluster.View is null,
+            IsComplete = GroupBrowser.ListsAll(broker),
             Groups = { found.Select(InspectionMessages.Of) },
         };
     }

@@ -4,7 +4,6 @@ using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
 using StreamHouse.FrontEnds.Http.Requests;
 using StreamHouse.Services.Messages;
-using StreamHouse.Services.Nodes;
 using StreamHouse.Services.Security;
 using StreamHouse.Services.Security.Rights;
 using StreamHouse.Services.Security.Web;
@@ -33,7 +32,8 @@ internal static class NodeEndpoints
     }
 
     private static async Task<IResult> ListAsync(HttpContext context, IBroker broker, CancellationToken ct) =>
-        ApiJson.Answer(NodeConversions.ToNodes(AnswerMessages.ToMessage(await RaftNodes.ListAsync(broker, context.Caller(), NodesOf(context), ct))));
+        ApiJson.Answer(NodeConversions.ToNodes(
+            AnswerMessages.ToMessage(await new CheckedCluster(broker, context.Caller()).ListNodesAsync(NodesOf(context), ct))));
 
     private static async Task<IResult> CheckAsync(string node, int? waitMs, bool? restart, HttpContext context, IBroker broker, CancellationToken ct)
     {

@@ -1,9 +1,15 @@
+using System.Text.Json.Serialization;
 using StreamHouse.Client;
 
 namespace StreamHouse.FrontEnds.Http.Groups;
 
 /// <summary>Groups that have members or committed offsets.</summary>
-internal sealed record GroupList(IReadOnlyList<GroupSummary> Groups);
+internal sealed record GroupList(IReadOnlyList<GroupSummary> Groups)
+{
+    /// <summary>Whether other servers have more groups.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Partial { get; init; }
+}
 
 /// <summary>A group in a list.</summary>
 /// <param name="Group">The group id.</param>

@@ -33,7 +33,10 @@ internal static class GroupEndpoints
             ProtocolTypes = protocolType is null ? null : new HashSet<string>(StringComparer.Ordinal) { protocolType },
         };
         IEnumerable<GroupListing> groups = (await broker.Groups.ListAsync(filter, ct)).Where(g => context.Caller().May(Right.ListGroup, g.Group));
-        return ApiJson.Answer(new GroupList([.. groups.Select(g => new GroupSummary(g.Group, g.State.ToString(), g.ProtocolType))]));
+        return ApiJson.Answer(new GroupList([.. groups.Select(g => new GroupSummary(g.Group, g.State.ToString(), g.ProtocolType))])
+        {
+            Partial = !GroupBrowser.ListsAll(broker),
+        });
     }
 
     private static async Task<IResult> DescribeAsync(string group, HttpContext context, IBroker broker, CancellationToken ct)

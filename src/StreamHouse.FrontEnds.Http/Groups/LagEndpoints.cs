@@ -9,7 +9,12 @@ using StreamHouse.Services.Security.Web;
 namespace StreamHouse.FrontEnds.Http.Groups;
 
 /// <summary>A page of groups, ordered by id. The next page is the one after the last id.</summary>
-internal sealed record LaggingGroups(IReadOnlyList<GroupWithLag> Groups);
+internal sealed record LaggingGroups(IReadOnlyList<GroupWithLag> Groups)
+{
+    /// <summary>Whether other servers have more groups.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Partial { get; init; }
+}
 
 /// <summary>A group with the number of its members, its lag, and the history of that lag.</summary>
 internal sealed record GroupWithLag(string Group, string State, int Members, long Lag, LagSeries History)
@@ -42,7 +47,7 @@ internal static class LagEndpoints
         bool isByLag = order is null or "name" or "lag" ? order == "lag" : throw Arguments.Invalid($"'order' is '{order}'. It must be name or lag.");
         IReadOnlyList<FoundGroup> found =
             await new GroupBrowser(broker, context.Caller()).SearchAsync(new(search ?? "", after, topic, isByLag), limit, context.RequestAborted);
-        return ApiJson.Answer(new LaggingGroups([.. found.Select(Summarize)]));
+        return ApiJson.Answer(new LaggingGroups([.. found.Select(Summarize)]) { Partial = !GroupBrowser.ListsAll(broker) });
     }
 
     private static GroupWithLag Summarize(FoundGroup found) =>

@@ -284,7 +284,7 @@ internal sealed class GrpcPeerCalls(PeerTls? tls, ILogger log) : IPeerCalls, IRe
         string reason = e.Status switch
         {
             { StatusCode: StatusCode.Cancelled } => $"no connection within {ConnectTimeout.TotalSeconds} s.",
-            { DebugException: { } cause } => cause.Message,
+            { DebugException: { } cause } => (cause.InnerException as LinkException ?? cause).Message,
             { Detail: [_, ..] detail } => detail,
             { StatusCode: StatusCode.DeadlineExceeded } => "the request has timed out.",
             _ => $"the call has ended as {e.StatusCode}.",

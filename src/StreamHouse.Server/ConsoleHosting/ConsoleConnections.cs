@@ -24,13 +24,14 @@ internal sealed class ConsoleConnections(ServerIdentity identity, ICluster clust
     public async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken ct)
     {
         Uri server = context.InitialRequestMessage.RequestUri!;
-        if (peers is null || IsAt(OwnAddress, server))
+        ClusterNode? node = cluster.View?.Nodes.FirstOrDefault(one => IsAt(one.Session.Endpoints.GetValueOrDefault(BoundListener.Grpc), server));
+
+        // A server cannot always reach itself at the address that it advertises.
+        if (peers is null || IsAt(OwnAddress, server) || node?.AgentId == identity.Name)
         {
             return Own.Tls is { } tls ? await TlsConnector.OpenAsync(PeerAddresses.EndPointOf(OwnAddress), tls.ForItself(), ct) : await OpenAsync(OwnAddress, ct);
         }
-        IReadOnlyDictionary<string, string> other = cluster.View?.Nodes.Select(node => node.Session.Endpoints)
-            .FirstOrDefault(endpoints => IsAt(endpoints.GetValueOrDefault(BoundListener.Grpc), server))
-            ?? throw new IOException($"{server.Authority} is not a server of this fleet.");
+        IReadOnlyDictionary<string, string> other = node?.Session.Endpoints ?? throw new IOException($"{server.Authority} is not a server of this fleet.");
 
         // Only a server of 0.6.0 can lack a peer port.
         return other.TryGetValue(BoundListener.Peers, out string? address)

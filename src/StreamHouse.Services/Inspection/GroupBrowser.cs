@@ -23,7 +23,10 @@ internal sealed class GroupBrowser(IBroker broker, Caller caller)
     private const int MemberPartitionsMax = 100;
     private const int MeasuredGroupsMax = 10_000;
 
-    /// <summary>Finds the first groups of a query. A fleet's agent finds only its own.</summary>
+    /// <summary>Whether a server lists all groups. An agent of a fleet or a cluster lists only its own.</summary>
+    public static bool ListsAll(IBroker broker) => broker.Server.ForwardsAll || broker.Cluster.View is null;
+
+    /// <summary>Finds the first groups of a query.</summary>
     public async Task<IReadOnlyList<FoundGroup>> SearchAsync(GroupQuery query, int? limit, CancellationToken ct)
     {
         Page page = Page.Of(0, limit, RowsMax);

@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
+using StreamHouse.Services.Nodes;
 using StreamHouse.Services.Security.Rights;
 
 namespace StreamHouse.Services.Security;
@@ -27,6 +28,20 @@ internal sealed partial class CheckedCluster(IBroker broker, Caller caller)
 
     public Task<AssignmentPage> ListAssignmentsAsync(AssignmentQuery query, string search, CancellationToken ct) =>
         broker.Cluster.Admin.ListAssignmentsAsync(query with { Selects = Select(search) }, ct);
+
+    /// <summary>Lists the nodes. The progress of a leave includes the replicas that it waits for, which only the engine knows.</summary>
+    public async Task<NodesReport> ListNodesAsync(INodeAdmin? nodes, CancellationToken ct)
+    {
+        NodesReport report = await RaftNodes.Require(nodes).ListAsync(ct);
+        return report with
+        {
+            Nodes =
+            [
+                .. report.Nodes.Select(n => n.State == Contracts.Cluster.NodeState.Leaving && broker.Cluster.ExplainLeave(n.Name) is { } replicas
+                    ? n with { Progress = $"{n.Progress} {Conceal(replicas)}" } : n),
+            ],
+        };
+    }
 
     public async Task<IReadOnlyList<NodeCheck>> CheckNodesAsync(INodeAdmin? nodes, string? name, CancellationToken ct) =>
     [

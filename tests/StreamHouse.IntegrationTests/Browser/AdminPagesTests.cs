@@ -32,7 +32,7 @@ public sealed class AdminPagesTests(ConsoleFixture fixture) : BrowserTest(fixtur
         await Expect(own.Main.Locator("tbody tr")).ToHaveCountAsync(1);
         await Expect(own.Button("Add user").Or(own.Link("ACLs")).Or(own.Link("Config"))).ToHaveCountAsync(0);
         await own.Button("Password of dora").ClickAsync();
-        await own.TypeAsync("Password", "another-secret\tanother-secret\n");
+        await own.TypeAsync("Present password", "dora-secret\tanother-secret\tanother-secret\n");
         await Expect(own.Button("Log in")).ToBeVisibleAsync();
 
         await remove.ClickAsync();
@@ -40,7 +40,7 @@ public sealed class AdminPagesTests(ConsoleFixture fixture) : BrowserTest(fixtur
         await Expect(remove).ToHaveCountAsync(0);
         await tab.GoToAsync("/users?search=dora");
         await tab.Button("Remove dora").ClickAsync();
-        await tab.ConfirmAsync("Remove");
+        await tab.ConfirmAsync("Remove", typed: "dora");
         await Expect(tab.Main).ToContainTextAsync("Nothing matches");
     }
 
@@ -95,7 +95,7 @@ public sealed class AdminPagesTests(ConsoleFixture fixture) : BrowserTest(fixtur
 
         await tab.Button("Abort billing-7").ClickAsync();
         await Expect(tab.Dialog).ToContainTextAsync("1 partition: hanging/0");
-        await tab.ConfirmAsync("Abort");
+        await tab.ConfirmAsync("Abort", typed: "billing-7");
 
         await Expect(tab.Row("billing-7")).ToContainTextAsync("Aborted");
         await Should.ThrowAsync<StreamHouseException>(open.CommitAsync());

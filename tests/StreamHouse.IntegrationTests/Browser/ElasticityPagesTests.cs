@@ -51,10 +51,7 @@ public sealed class ElasticityPagesTests(ConsoleFixture fixture) : BrowserTest(f
         await tab.DialogButton("Check").ClickAsync();
         await Expect(tab.Dialog).ToContainTextAsync("grows from 2 to 4 partitions");
         await tab.InspectAsync("split-dialog");
-        await tab.DialogButton("Split").ClickAsync();
-        await Expect(tab.Dialog).ToContainTextAsync("That is not orders.");
-        await tab.Field("Confirmation").FillAsync("orders");
-        await tab.DialogButton("Split").ClickAsync();
+        await tab.ConfirmAsync("Split", typed: "orders");
 
         await Expect(tab.Main).ToContainTextAsync("0 of 2 new partitions open");
         await Expect(tab.Row("from 1, closed")).ToBeVisibleAsync();

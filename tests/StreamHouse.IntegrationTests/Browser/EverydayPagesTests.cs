@@ -88,7 +88,7 @@ public sealed class EverydayPagesTests(ConsoleFixture fixture) : BrowserTest(fix
         await tab.InspectWithPhoneAsync("topic-trim", tab.DialogButton("Preview"));
         await tab.Field("Time in UTC").FillAsync("2021-04-03");
         await tab.DialogButton("Preview").ClickAsync();
-        await Expect(tab.Dialog).ToContainTextAsync("This deletes 2 records before 2021-04-03 00:00:00 UTC");
+        await Expect(tab.Dialog.Last).ToContainTextAsync("This deletes 2 records before 2021-04-03 00:00:00 UTC");
         await tab.TypeAsync("Confirmation", "daily.trimmed\n");
 
         await Expect(tab.Main).ToContainTextAsync("The topic holds 1 record.");

@@ -27,7 +27,9 @@ public sealed class GroupPagesTests(ConsoleFixture fixture) : BrowserTest(fixtur
         await tab.Button("Reset offsets").ClickAsync();
         await tab.DialogButton("Preview").ClickAsync();
         await tab.DialogButton("Apply").ClickAsync();
+        await tab.ConfirmAsync("Reset");
         await Expect(tab.Dialog.GetByRole(AriaRole.Alert)).ToContainTextAsync("The group has members");
+        await tab.DialogButton("Cancel").Last.ClickAsync();
         await tab.DialogButton("Back").ClickAsync();
         await tab.DialogButton("Cancel").ClickAsync();
         await tab.Button("Delete group").ClickAsync();
@@ -56,7 +58,7 @@ public sealed class GroupPagesTests(ConsoleFixture fixture) : BrowserTest(fixtur
         await PreviewAsync(tab, "Offset", ("New offset", "5"), "reads 5 offsets again and skips 1");
         await tab.InspectAsync("reset");
         (await CommittedAsync("ledger")).ShouldBe([4, 9, 6]);
-        await ApplyAsync(tab);
+        await ApplyAsync(tab, typed: "ledger");
         (await CommittedAsync("ledger")).ShouldBe([5, 5, 5]);
         await tab.Button("Undo").ClickAsync();
         await tab.ConfirmAsync("Undo");
@@ -126,10 +128,11 @@ public sealed class GroupPagesTests(ConsoleFixture fixture) : BrowserTest(fixtur
         await Expect(tab.Dialog).ToContainTextAsync(expected);
     }
 
-    private static async Task ApplyAsync(ConsoleTab tab)
+    private static async Task ApplyAsync(ConsoleTab tab, string? typed = null)
     {
         await tab.DialogButton("Apply").ClickAsync();
-        await Expect(tab.Dialog).ToBeHiddenAsync();
+        await tab.ConfirmAsync("Reset", typed);
+        await Expect(tab.Dialog).ToHaveCountAsync(0);
     }
 
     private async Task FillAsync(string topic, int partitions)

@@ -33,13 +33,17 @@ public sealed class NodesPageTests(ConsoleFixture fixture) : BrowserTest(fixture
 
         nodes.Refusals.Enqueue(new BrokerException(BrokerErrorCode.InvalidRequest, "Too few nodes would remain."));
         await tab.Button("Let node-3 leave").ClickAsync();
+        await tab.ConfirmAsync("Continue");
         await tab.ConfirmAsync("Leave", typed: "node-3");
         await Expect(tab.Dialog).ToContainTextAsync("Too few nodes would remain.");
+        await tab.DialogButton("Cancel").ClickAsync();
         await tab.Dialog.GetByRole(AriaRole.Checkbox).CheckAsync();
-        await tab.DialogButton("Leave").ClickAsync();
+        await tab.ConfirmAsync("Continue");
+        await tab.ConfirmAsync("Leave", typed: "node-3");
         await Expect(tab.Snackbar("node-3 is leaving.")).ToBeVisibleAsync();
         await tab.Button("Replace node-1").ClickAsync();
         await tab.Field("Successor").SelectOptionAsync("node-2");
+        await tab.ConfirmAsync("Continue");
         await tab.ConfirmAsync("Replace", typed: "node-1");
         await Expect(tab.Snackbar("node-1 is leaving.")).ToBeVisibleAsync();
         await tab.Button("Keep node-5").ClickAsync();

@@ -28,7 +28,7 @@ public sealed class QueuesPageTests(ConsoleFixture fixture) : BrowserTest(fixtur
         await Expect(tab.Row(Group).Locator("td.num")).ToHaveTextAsync(["5", "2", "0", "0", "0", "0", ""]);
         await Client.Queues.RejectAsync("mails", Group, [held[1].Receipt]);
         await tab.Button($"Discard {Group} of mails").ClickAsync();
-        await tab.ConfirmAsync("Discard");
+        await tab.ConfirmAsync("Discard", typed: Group);
 
         await Expect(tab.Row(Group).Locator("td.num")).ToHaveTextAsync(["5", "1", "0", "0", "0", "0", ""]);
         await Client.Queues.DeleteAsync("mails", Group);

@@ -102,7 +102,7 @@ public sealed class RecordsPageTests(ConsoleFixture fixture) : BrowserTest(fixtu
         await tab.DialogButton("Hex").ClickAsync();
         await tab.Field("Value").FillAsync("ff fe 0");
         await tab.DialogButton("Produce").ClickAsync();
-        await Expect(tab.Snackbar("not hex")).ToBeVisibleAsync();
+        await Expect(tab.Dialog).ToContainTextAsync("not hex");
         await tab.Field("Value").FillAsync("ff fe 00");
         await tab.DialogButton("Produce").ClickAsync();
         await Expect(tab.Row("ff fe 00")).ToContainTextAsync(Script);

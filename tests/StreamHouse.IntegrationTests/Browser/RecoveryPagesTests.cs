@@ -27,7 +27,7 @@ public sealed class RecoveryPagesTests(ConsoleFixture fixture) : BrowserTest(fix
         await tab.DialogButton("Preview").ClickAsync();
         await Expect(tab.Dialog).ToContainTextAsync("has 1 record, and lacks up to 1 later record");
         await tab.InspectAsync("topic-restore");
-        await tab.DialogButton("Restore").ClickAsync();
+        await tab.ConfirmAsync("Restore", typed: "undo.orders");
         await Expect(tab.Main).ToContainTextAsync("The topic holds 1 record.");
         await tab.Button("Resume retention").ClickAsync();
         await tab.ConfirmAsync("Resume");

@@ -25,12 +25,19 @@ public sealed class ReplicasPageTests(ConsoleFixture fixture) : BrowserTest(fixt
         await Expect(tab.Main).ToContainTextAsync("Durability quorum, 1 replica");
         await tab.Link("Show replicas").ClickAsync();
         await tab.Button("Elect first replicas").ClickAsync();
+        await Expect(tab.Dialog).ToContainTextAsync("loses its pin");
+        await tab.ConfirmAsync("Elect");
         await Expect(tab.Snackbar("The first replicas lead.")).ToBeVisibleAsync();
         await tab.Button("Change the factor").ClickAsync();
         await tab.Field("Replication factor").FillAsync("2");
         await tab.ConfirmAsync("Change");
         await Expect(tab.Snackbar("gets 3 replicas")).ToBeVisibleAsync();
         await cluster.Client.Admin.DeleteTopicAsync("refunds");
+
+        await cluster.RunAsync("agent drain d");
+        await Eventually.TrueAsync(async () => (await cluster.Client.Admin.DescribeClusterAsync()).Agents.Any(agent => agent.State == AgentState.Draining));
+        (await Should.ThrowAsync<StreamHouseException>(cluster.Client.Replicas.MoveAsync(orders, ["a", "b", "d"]))).Message.ShouldContain("is drained");
+        await cluster.RunAsync("agent drain d --undo");
 
         await cluster.StopAsync("d");
         await cluster.RunAsync("produce payments one two");

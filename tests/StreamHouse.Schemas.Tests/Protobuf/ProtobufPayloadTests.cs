@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Google.Protobuf.WellKnownTypes;
@@ -11,6 +12,8 @@ namespace StreamHouse.Schemas.Tests.Protobuf;
 
 public sealed class ProtobufPayloadTests
 {
+    private const string Defaults = """{"small":0,"full_name":"","items":[],"steps":[],"codes":[],"raw":"","state":"OPEN","rates":{},"large":0,"rate":0}""";
+
     private static readonly PayloadType All = Parse(Proto3 + """
         import "google/protobuf/timestamp.proto"; import "google/protobuf/duration.proto";
         import "google/protobuf/wrappers.proto"; import "google/protobuf/struct.proto";
@@ -59,14 +62,18 @@ public sealed class ProtobufPayloadTests
     [Theory]
     [InlineData("""{"small":-1,"full_name":"a","items":[{},{"steps":[-9223372036854775808,0]}],"codes":[4294967295],"raw":"AP8="}""")]
     [InlineData("""{"state":"PAID","rates":{"false":0,"true":"NaN"},"large":18446744073709551615,"rate":0.1,"cash":false}""")]
-    [InlineData("""{"state":"-7","card":-2,"at":{"seconds":5},"count":{"value":1},"extra":{"fields":{"k":{"null_value":"NULL_VALUE"}}}}""")]
+    [InlineData("""{"state":"-7","card":-2,"at":"1970-01-01T00:00:05Z","count":{"value":1},"extra":{"fields":{"k":{"null_value":"NULL_VALUE"}}}}""")]
     public void Decoded_JSON_encodes_again(string json)
     {
         byte[] payload = All.FromJson(json);
 
         All.Check(payload).ShouldBeNull();
-        All.ToJson(payload).ShouldBe(json);
+        All.FromJson(All.ToJson(payload)).ShouldBe(payload);
+        WithoutDefaults(All.ToJson(payload)).ShouldBe(json);
     }
+
+    [Fact]
+    public void Fields_that_writers_omit_are_shown_with_their_defaults() => All.ToJson([]).ShouldBe(Defaults);
 
     [Fact]
     public void Groups_encode_and_decode()
@@ -84,10 +91,10 @@ public sealed class ProtobufPayloadTests
     [Theory]
     [InlineData("""{"fullName":"a","small":"1e2","state":1,"raw":"-_8","items":null}""",
         """{"small":100,"full_name":"a","raw":"+/8=","state":"PAID"}""")]
-    [InlineData("""{"at":"1970-01-01T01:00:01.5+01:00","took":"-2s"}""", """{"at":{"seconds":1,"nanos":500000000},"took":{"seconds":-2}}""")]
+    [InlineData("""{"at":"1970-01-01T01:00:01.5+01:00","took":"-2s"}""", """{"at":"1970-01-01T00:00:01.500Z","took":{"seconds":-2,"nanos":0}}""")]
     [InlineData("""{"count":"7","large":"9","rates":{"true":"-Infinity"}}""", """{"rates":{"true":"-Infinity"},"large":9,"count":{"value":7}}""")]
     [InlineData("""{"extra":{"fields":1}}""", """{"extra":{"fields":{"fields":{"number_value":1}}}}""")]
-    public void Mapping_of_proto3_is_accepted(string json, string decoded) => All.ToJson(All.FromJson(json)).ShouldBe(decoded);
+    public void Mapping_of_proto3_is_accepted(string json, string decoded) => WithoutDefaults(All.ToJson(All.FromJson(json))).ShouldBe(decoded);
 
     [Fact]
     public void Bytes_equal_those_of_the_library()
@@ -253,6 +260,10 @@ public sealed class ProtobufPayloadTests
         }
 
         Encoding.UTF8.GetString(text.ToArray())
-            .ShouldBe("""{"e":"A","m":{"-2":true},"#3":"(not in the schema)","api":{"source_context":{"file_name":"f"}}}""");
+            .ShouldBe("""{"e":"A","m":{"-2":true},"#3":"(not in the schema)","api":{"methods":[],"options":[],"source_context":{"file_name":"f"},"mixins":[]}}""");
     }
+
+    private static string WithoutDefaults(string json) => Defaults.Trim('{', '}').Split(',')
+        .Aggregate(json, (text, member) => Regex.Replace(text, $@"(?<=[{{,]){Regex.Escape(member)}(,|(?=}}))", ""))
+        .Replace(",}", "}", StringComparison.Ordinal);
 }

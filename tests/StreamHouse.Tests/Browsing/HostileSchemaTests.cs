@@ -71,7 +71,8 @@ public sealed class HostileSchemaTests
         translator.Translate(ProtobufDecoder.Parse(Text, ""), value).ShouldBeNull();
 
         Encoding.UTF8.GetString(translator.Json)
-            .ShouldBe("""{"state":"PAID","outer":{"option":"x"},"api":{"source_context":{"file_name":"f"}},"states":{"k":"PAID"}}""");
+            .ShouldBe("""{"state":"PAID","outer":{"option":"x"},"""
+                + "\"api\":" + """{"methods":[],"options":[],"source_context":{"file_name":"f"},"mixins":[]},"states":{"k":"PAID"}}""");
     }
 
     private static string Repeat(string text, int count) => string.Concat(Enumerable.Repeat(text, count));

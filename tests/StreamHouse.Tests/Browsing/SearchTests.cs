@@ -135,9 +135,9 @@ public sealed class SearchTests(BrowsingRig rig)
     }
 
     [Theory]
-    [InlineData(5000, 100_001)]
-    [InlineData(500, 110_004)]
-    public async Task Time_range_finds_late_records_and_is_not_ended_by_one_wrong_clock(long laterMs, long scanned)
+    [InlineData(5000, new long[] { 2, 0, 110_003 })]
+    [InlineData(500, new long[] { 110_003, 2, 0 })]
+    public async Task Time_range_finds_late_records_and_is_not_ended_by_one_wrong_clock(long laterMs, long[] offsets)
     {
         string topic = await rig.NewTopicAsync();
         await rig.AppendAsync(topic, 0, [new([1], TimestampMs: 1000), new([1], TimestampMs: 9000), new([1], TimestampMs: 1500)]);
@@ -145,13 +145,13 @@ public sealed class SearchTests(BrowsingRig rig)
         {
             await rig.AppendAsync(topic, 0, Enumerable.Repeat(new TestRecord([1], TimestampMs: laterMs), 10_000));
         }
-        await rig.AppendAsync(topic, 0, [new([1], TimestampMs: laterMs)]);
+        await rig.AppendAsync(topic, 0, [new([1], TimestampMs: 1200)]);
         RecordQuery query = new(topic) { Since = DateTimeOffset.UnixEpoch.AddSeconds(1), Until = DateTimeOffset.UnixEpoch.AddSeconds(2) };
 
         List<RecordPage> pages = await rig.Records.SearchAsync(query).ToListAsync();
 
-        pages.SelectMany(page => page.Records).Select(record => record.Position.Offset).ShouldBe([2, 0]);
-        pages.Sum(page => page.Scanned).ShouldBe(scanned);
+        pages.SelectMany(page => page.Records).Select(record => record.Position.Offset).ShouldBe(offsets);
+        pages.Sum(page => page.Scanned).ShouldBe(110_004);
     }
 
     [Fact]

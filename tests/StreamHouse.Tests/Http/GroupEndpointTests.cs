@@ -63,7 +63,7 @@ public sealed class GroupEndpointTests : HttpApiTest
     [Theory]
     [InlineData(-1)]
     [InlineData(-2)]
-    public async Task Negative_offset_is_kept_and_has_no_lag(long offset)
+    public async Task Negative_offset_is_kept_and_counts_as_no_commit(long offset)
     {
         await Server.CreateTopicAsync("a");
 
@@ -73,7 +73,7 @@ public sealed class GroupEndpointTests : HttpApiTest
         committed.Status.ShouldBe(HttpStatusCode.OK, committed.Text);
         (await OffsetsAsync()).ShouldBe([$"a/0={offset}"]);
         JsonNode lag = (await Server.GetAsync("/v1/groups/g/lag")).Json["partitions"]![0]!;
-        (lag["committedOffset"], lag["lag"]).ShouldBe((null, null));
+        (lag["committedOffset"], (long?)lag["lag"]).ShouldBe((null, 0));
     }
 
     [Fact]
@@ -103,7 +103,7 @@ public sealed class GroupEndpointTests : HttpApiTest
         JsonNode lag = (await Server.GetAsync("/v1/groups/g/lag")).Json;
         ((long)lag["total"]!).ShouldBe(2);
         lag["partitions"]!.AsArray().Select(p => $"{p!["topic"]}/{p["partition"]}: {p["committedOffset"]} {p["endOffset"]} {p["lag"]} {p["memberId"]}")
-            .ShouldBe([$"a/0:  0  {member.MemberId}", $"a/1: 1 3 2 {member.MemberId}", "b/0: 9 0 0 "]);
+            .ShouldBe([$"a/0:  0 0 {member.MemberId}", $"a/1: 1 3 2 {member.MemberId}", "b/0: 9 0 0 "]);
         (await Server.GetAsync("/v1/groups/g/lag?topic=b")).Json["partitions"]!.AsArray().Count.ShouldBe(1);
     }
 

@@ -46,7 +46,7 @@ public sealed class GroupBrowsingTests(InspectionRig rig) : IClassFixture<Inspec
             new() { Group = "sharing", MemberId = "worker", Epoch = 0, Topics = ["shared"] }, Ct);
 
         (await Groups.SearchAsync("sharing")).ShouldHaveSingleItem().Lag.ShouldBe(0);
-        (await Groups.GetLagAsync("sharing")).Partitions.ShouldBeEmpty();
+        (await Groups.GetLagAsync("sharing")).Partitions.ShouldHaveSingleItem().Committed.ShouldBeNull();
         (await rig.Client.Admin.DescribeGroupAsync("sharing")).Members.ShouldHaveSingleItem();
         (await rig.ReadAsync("/v1/groups")).ToJsonString().ShouldContain("\"share\"");
         (await rig.ReadAsync("/v1/groups/sharing")).ToJsonString().ShouldContain("worker");

@@ -53,7 +53,7 @@ public sealed class MonitoringTests
         Values(collector, "consumer_lag").ShouldBe([3, 2]);
         Values(collector, "consumer_offset").ShouldBe([1, 2]);
         Values(collector, "partition_leader_epoch").ShouldBe([1, 1]);
-        Values(collector, "metrics_omitted_series").ShouldBe([1, 1, 0]);
+        Values(collector, "metrics_omitted_series").ShouldBe([7, 1, 0]);
         string page = PrometheusWriter.Write(collector.Collect());
 
         await Should.ThrowAsync<MetadataUnavailableException>(rig.Broker.Monitor.MeasureLagAsync(Ct));
