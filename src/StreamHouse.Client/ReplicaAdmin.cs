@@ -116,10 +116,13 @@ public sealed partial class ReplicaAdmin
     public Task<RecoveryInfo> RecoverAsync(TopicPartition partition, bool dryRun, CancellationToken ct = default) =>
         RecoverAsync(partition, dryRun, endOffsetMin: 0, ct);
 
-    /// <summary>Fails with <see cref="StreamHouseErrorCode.OffsetsChanged"/> if the partition would end below <paramref name="endOffsetMin"/>.</summary>
+    /// <summary>Fails if the partition would end below <paramref name="endOffsetMin"/>.</summary>
     internal async Task<RecoveryInfo> RecoverAsync(TopicPartition partition, bool dryRun, long endOffsetMin, CancellationToken ct)
     {
-        RecoverPartitionRequest request = new() { Topic = partition.Topic, Partition = partition.Partition, Execute = !dryRun, EndOffsetMin = endOffsetMin };
+        RecoverPartitionRequest request = new()
+        {
+            Topic = partition.Topic, Partition = partition.Partition, Execute = !dryRun, EndOffsetMin = endOffsetMin,
+        };
         return ClusterConversions.ToRecovery(
             partition, await _caller.CallAsync(ReplicaService.RecoverPartition, request, isRepeatable: dryRun, ct).OffContext());
     }

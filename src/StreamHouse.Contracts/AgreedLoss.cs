@@ -12,7 +12,8 @@ public static class AgreedLoss
         if (records > previewed)
         {
             throw new BrokerException(
-                BrokerErrorCode.OffsetsChanged, $"Nothing was changed, because the records have grown from {previewed} to {records} since the preview.");
+                BrokerErrorCode.OffsetsChanged,
+                $"Nothing was changed, because the records have grown from {previewed} to {records} since the preview.");
         }
     }
 }

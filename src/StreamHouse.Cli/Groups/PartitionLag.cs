@@ -27,7 +27,8 @@ internal sealed record PartitionLag(TopicPartition Partition, long? Committed, l
             $"Group {group} has neither partitions nor committed offsets{(topic is null ? "" : $" in {topic}")}.",
             $"See 'streamctl group describe {group}'.");
 
-    private static PartitionLag Of(LagInPartition row) => new(row.Partition, row.Committed, row.StartOffset, row.EndOffset, row.Lag ?? 0, row.MemberId)
+    private static PartitionLag Of(LagInPartition row) => new(
+        row.Partition, row.Committed, row.StartOffset, row.EndOffset, row.Lag ?? 0, row.MemberId)
     {
         IsPartial = row.IsPartial,
         OpenOffset = row.OpenOffset,

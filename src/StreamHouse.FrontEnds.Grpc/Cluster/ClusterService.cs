@@ -39,7 +39,8 @@ internal sealed class ClusterService(IBroker broker, IHostApplicationLifetime li
         AssignmentQuery query = new(
             request.Topic.Length > 0 ? (await broker.RequireAsync(request.Topic)).Name : null, NullIfEmpty(request.AgentId),
             ClusterMessages.FilterOf(request.State), request.PageSize == 0 ? null : request.PageSize, NullIfEmpty(request.PageToken));
-        AssignmentPage page = await new CheckedCluster(broker, context.Caller()).ListAssignmentsAsync(query, request.Search, context.CancellationToken);
+        AssignmentPage page =
+            await new CheckedCluster(broker, context.Caller()).ListAssignmentsAsync(query, request.Search, context.CancellationToken);
         return new ListAssignmentsResponse
         {
             Assignments = { page.Assignments.Select(AnswerMessages.ToMessage) }, NextPageToken = page.NextPageToken ?? "",

@@ -29,7 +29,8 @@ internal static partial class ActivityMessages
 
     private static ServerActivity ActivityOf(ReadActivityResponse response) => new(
         response.NewestStep, [.. response.Samples.Select(Of)], Of(response.PerSecond),
-        [.. response.Topics.Select(t => new TopicRate(t.Topic, Of(t.PerSecond)))], [.. response.Groups.Select(g => new LaggingGroup(g.Group, g.Lag))]);
+        [.. response.Topics.Select(t => new TopicRate(t.Topic, Of(t.PerSecond)))],
+        [.. response.Groups.Select(g => new LaggingGroup(g.Group, g.Lag))]);
 
     private static ActivitySample Of(Sample sample) => new(
         sample.Step, Of(sample.PerSecond), sample.HasLag ? sample.Lag : null, [.. sample.Latency.Select(Of)], [.. sample.Slowest.Select(Of)]);

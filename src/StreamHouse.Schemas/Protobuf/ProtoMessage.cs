@@ -14,7 +14,7 @@ internal sealed class ProtoMessage(string fullName)
 
     public IReadOnlyList<ProtoField> Fields { get; private set; } = [];
 
-    /// <summary>The numbers of the fields that have a value even if a payload lacks them: zero, or an empty list. Use it only on a built file.</summary>
+    /// <summary>The numbers of the fields that are zero or an empty list if a payload lacks them. Use it only on a built file.</summary>
     public int[] NeverAbsent => field ??= [.. Fields.Where(one => one.OmitsZero || one.IsRepeated).Select(one => one.Number)];
 
     /// <summary>The messages that it declares, in the descriptor's order. Map entries are among them.</summary>

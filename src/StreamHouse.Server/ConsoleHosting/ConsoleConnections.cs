@@ -31,7 +31,8 @@ internal sealed class ConsoleConnections(ServerIdentity identity, ICluster clust
         {
             return Own.Tls is { } tls ? await TlsConnector.OpenAsync(PeerAddresses.EndPointOf(OwnAddress), tls.ForItself(), ct) : await OpenAsync(OwnAddress, ct);
         }
-        IReadOnlyDictionary<string, string> other = node?.Session.Endpoints ?? throw new IOException($"{server.Authority} is not a server of this fleet.");
+        IReadOnlyDictionary<string, string> other = node?.Session.Endpoints
+            ?? throw new IOException($"{server.Authority} is not a server of this fleet.");
 
         // Only a server of 0.6.0 can lack a peer port.
         return other.TryGetValue(BoundListener.Peers, out string? address)

@@ -34,7 +34,8 @@ internal sealed class MirrorHealth
         Copy[] all = _last;
         if (Name(all.Where(copy => copy.State == MirroringState.Paused), maySee) is { } paused)
         {
-            health = health with { Warnings = [.. health.Warnings, $"These mirrors are paused: {paused}. 'streamctl mirror resume' continues them."] };
+            string warning = $"These mirrors are paused: {paused}. 'streamctl mirror resume' continues them.";
+            health = health with { Warnings = [.. health.Warnings, warning] };
         }
         return Name(all.Where(copy => copy.HasStopped), maySee) is not { } stopped ? health : health with
         {
@@ -47,7 +48,8 @@ internal sealed class MirrorHealth
     {
         string[] all = [.. copies.Select(copy => copy.Topic).Distinct()];
         string[] named = [.. all.Where(maySee).Take(NamesMax)];
-        return all.Length == 0 ? null : string.Join(", ", named.Length < all.Length ? [.. named, $"{all.Length - named.Length} not named here"] : named);
+        return all.Length == 0 ? null
+            : string.Join(", ", named.Length < all.Length ? [.. named, $"{all.Length - named.Length} not named here"] : named);
     }
 
     private async Task<Copy[]> ReadAsync()

@@ -42,7 +42,8 @@ internal sealed class GroupBrowser(IBroker broker, Caller caller)
         foreach (GroupListing group in measured)
         {
             GroupDescription? active = group.State == GroupState.Empty ? null : await broker.Groups.DescribeAsync(group.Group, ct);
-            List<GroupPosition> positions = (await ListPositionsAsync(group.Group, group.Type, active, ct)).FindAll(p => IsSelected(p.Partition.Topic));
+            List<GroupPosition> positions =
+                (await ListPositionsAsync(group.Group, group.Type, active, ct)).FindAll(p => IsSelected(p.Partition.Topic));
             if (query.Topic is null || positions.Count > 0)
             {
                 List<Measured> lags = await MeasureAsync(group.Group, positions, ct);

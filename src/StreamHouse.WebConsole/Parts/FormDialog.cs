@@ -108,7 +108,8 @@ public abstract class FormDialog : ComponentBase, IDisposable
             await request(_closed.Token);
             return isChange || !_closed.IsCancellationRequested;
         }
-        catch (Exception e) when (_closed.IsCancellationRequested && e is OperationCanceledException or StreamHouseException or ObjectDisposedException)
+        catch (Exception e)
+            when (_closed.IsCancellationRequested && e is OperationCanceledException or StreamHouseException or ObjectDisposedException)
         {
             _ = isChange ? Snackbar.Add("Cancelled. If the server had begun the change, it may have made it.", Severity.Warning) : null;
             return false;

@@ -10,7 +10,8 @@ internal static partial class TypedValues
     /// <summary>Reads a whole number. A comma may only stand between groups of three digits, as the console writes them.</summary>
     /// <exception cref="FormatException">The text is no such number.</exception>
     public static long Whole(string text) =>
-        WholeNumber().IsMatch(text) && long.TryParse(text, NumberStyles.Integer | NumberStyles.AllowThousands, CultureInfo.InvariantCulture, out long n)
+        WholeNumber().IsMatch(text)
+        && long.TryParse(text, NumberStyles.Integer | NumberStyles.AllowThousands, CultureInfo.InvariantCulture, out long n)
             ? n : throw new FormatException($"'{text}' is not a whole number.");
 
     /// <summary>Reads a time or an age. A person who types 15 or 1400 does not mean milliseconds since 1970.</summary>

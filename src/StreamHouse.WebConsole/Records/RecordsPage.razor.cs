@@ -276,8 +276,8 @@ public sealed partial class RecordsPage
     // Without a selection, a download repeats the search, because the page has only some of the matches.
     private Task DownloadAsync() => SelectedCount > 0 || _feed!.IsLive ? ExportRowsAsync($"{Topic}.jsonl") : Script.ExportAsync(
         new RecordExport(
-            Client.Records.SearchAsync(_query! with { Limit = ExportedRowsMax, BytesMax = ExportedBytesMax }).SelectMany(page => page.Records), LineOf,
-            $"{Topic}.jsonl") { IsReversed = Order != "oldest" },
+            Client.Records.SearchAsync(_query! with { Limit = ExportedRowsMax, BytesMax = ExportedBytesMax }).SelectMany(page => page.Records),
+            LineOf, $"{Topic}.jsonl") { IsReversed = Order != "oldest" },
         Leaving);
 
     private Task ExportRowsAsync(string? file) => Script.ExportAsync(

@@ -47,7 +47,8 @@ public sealed record SearchForm
     ];
 
     /// <summary>Replaces ages by times, so that a link finds the same records later.</summary>
-    internal SearchForm FixTimes(DateTimeOffset now) => this with { Since = TypedValues.FixTime(Since, now), Until = TypedValues.FixTime(Until, now) };
+    internal SearchForm FixTimes(DateTimeOffset now) =>
+        this with { Since = TypedValues.FixTime(Since, now), Until = TypedValues.FixTime(Until, now) };
 
     /// <summary>Removes the spaces around the texts. A pasted text often has one.</summary>
     internal SearchForm Trim() => this with { Text = Text?.Trim(), Key = Key?.Trim() };

@@ -35,8 +35,10 @@ public sealed class ReplicasPageTests(ConsoleFixture fixture) : BrowserTest(fixt
         await cluster.Client.Admin.DeleteTopicAsync("refunds");
 
         await cluster.RunAsync("agent drain d");
-        await Eventually.TrueAsync(async () => (await cluster.Client.Admin.DescribeClusterAsync()).Agents.Any(agent => agent.State == AgentState.Draining));
-        (await Should.ThrowAsync<StreamHouseException>(cluster.Client.Replicas.MoveAsync(orders, ["a", "b", "d"]))).Message.ShouldContain("is drained");
+        await Eventually.TrueAsync(
+            async () => (await cluster.Client.Admin.DescribeClusterAsync()).Agents.Any(agent => agent.State == AgentState.Draining));
+        (await Should.ThrowAsync<StreamHouseException>(cluster.Client.Replicas.MoveAsync(orders, ["a", "b", "d"])))
+            .Message.ShouldContain("is drained");
         await cluster.RunAsync("agent drain d --undo");
 
         await cluster.StopAsync("d");

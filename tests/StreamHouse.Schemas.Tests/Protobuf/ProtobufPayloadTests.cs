@@ -12,7 +12,8 @@ namespace StreamHouse.Schemas.Tests.Protobuf;
 
 public sealed class ProtobufPayloadTests
 {
-    private const string Defaults = """{"small":0,"full_name":"","items":[],"steps":[],"codes":[],"raw":"","state":"OPEN","rates":{},"large":0,"rate":0}""";
+    private const string Defaults =
+        """{"small":0,"full_name":"","items":[],"steps":[],"codes":[],"raw":"","state":"OPEN","rates":{},"large":0,"rate":0}""";
 
     private static readonly PayloadType All = Parse(Proto3 + """
         import "google/protobuf/timestamp.proto"; import "google/protobuf/duration.proto";
@@ -260,7 +261,8 @@ public sealed class ProtobufPayloadTests
         }
 
         Encoding.UTF8.GetString(text.ToArray())
-            .ShouldBe("""{"e":"A","m":{"-2":true},"#3":"(not in the schema)","api":{"methods":[],"options":[],"source_context":{"file_name":"f"},"mixins":[]}}""");
+            .ShouldBe("""{"e":"A","m":{"-2":true},"#3":"(not in the schema)","api":"""
+                + """{"methods":[],"options":[],"source_context":{"file_name":"f"},"mixins":[]}}""");
     }
 
     private static string WithoutDefaults(string json) => Defaults.Trim('{', '}').Split(',')

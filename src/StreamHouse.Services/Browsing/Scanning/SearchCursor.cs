@@ -53,7 +53,8 @@ internal sealed record SearchCursor(int Skipped, IReadOnlyList<OffsetRange> Rang
         {
             using BinaryReader reader = new(new MemoryStream(Base64Url.DecodeFromChars(text)));
             (int pass, int version) = Math.DivRem((int)reader.ReadByte(), 1 << PassShift);
-            bool isOwn = Enum.IsDefined((SearchPass)pass) && version is PlainVersion or HistoryVersion && new Guid(reader.ReadBytes(16)) == topic.Value;
+            bool isOwn = Enum.IsDefined((SearchPass)pass) && version is PlainVersion or HistoryVersion
+                && new Guid(reader.ReadBytes(16)) == topic.Value;
             int skipped = reader.Read7BitEncodedInt();
             string mark = version == HistoryVersion ? Encoding.ASCII.GetString(reader.ReadBytes(reader.ReadByte())) : "";
             List<long> epochs = [];

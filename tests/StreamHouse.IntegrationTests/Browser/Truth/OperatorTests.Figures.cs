@@ -101,7 +101,8 @@ public abstract partial class OperatorTests
         string[] columns = ["ready", "held", "waiting", "rejected", "dead", "expired"];
         await Expect(tab.Row(queue).Locator("td.num")).ToContainTextAsync(columns.Select(name => TextOf(counts.GetProperty(name).GetInt64())));
         await tab.GoToAsync($"/topics/{topic}/partitions");
-        JsonElement[] logs = [.. (await place.RunAsync($"topic describe {topic} --output json")).Json.GetProperty("partitionStates").EnumerateArray()];
+        JsonElement[] logs =
+            [.. (await place.RunAsync($"topic describe {topic} --output json")).Json.GetProperty("partitionStates").EnumerateArray()];
         foreach ((int partition, JsonElement log) in logs.Index())
         {
             ILocator cells = tab.Main.Locator("tbody tr").Nth(partition).Locator("td.num");
@@ -156,7 +157,8 @@ public abstract partial class OperatorTests
 
     private async Task<long> ScrapeLagAsync(string group) => (await Task.WhenAll(place.Servers.Select(server => GetAsync(server, "/metrics"))))
         .SelectMany(text => text.Split('\n'))
-        .Where(line => line.StartsWith("streamhouse_consumer_lag{", StringComparison.Ordinal) && line.Contains($"\"{group}\"", StringComparison.Ordinal))
+        .Where(line => line.StartsWith("streamhouse_consumer_lag{", StringComparison.Ordinal)
+            && line.Contains($"\"{group}\"", StringComparison.Ordinal))
         .Sum(line => long.Parse(line[(line.LastIndexOf('}') + 1)..].Trim().Split(' ')[0], CultureInfo.InvariantCulture));
 
     private async Task<string> GetAsync(Uri server, string path, string user = "admin")

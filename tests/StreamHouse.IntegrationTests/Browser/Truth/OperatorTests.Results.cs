@@ -30,7 +30,8 @@ public abstract partial class OperatorTests
         await tab.DialogButton("Replay").ClickAsync();
 
         await Expect(tab.Snackbar("Replayed 3 records")).ToBeVisibleAsync();
-        (await ReadAsync("states.again")).Select(record => Encoding.UTF8.GetString(record.Value!.Value.Span)).ShouldBe(["created", "paid", "shipped"]);
+        (await ReadAsync("states.again")).Select(record => Encoding.UTF8.GetString(record.Value!.Value.Span))
+            .ShouldBe(["created", "paid", "shipped"]);
     }
 
     [Fact]
@@ -57,7 +58,8 @@ public abstract partial class OperatorTests
     public async Task Import_obeys_the_schema_and_continues_where_it_has_stopped()
     {
         await CreateAsync("typed");
-        await Admin.Schemas.RegisterAsync("typed-value", new(SchemaType.Avro, """{"type":"record","name":"T","fields":[{"name":"id","type":"int"}]}"""));
+        await Admin.Schemas.RegisterAsync(
+            "typed-value", new(SchemaType.Avro, """{"type":"record","name":"T","fields":[{"name":"id","type":"int"}]}"""));
         ConsoleTab tab = await VisitAsync("/topics/typed");
 
         await tab.ChooseAsync("Import");

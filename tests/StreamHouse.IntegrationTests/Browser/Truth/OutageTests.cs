@@ -3,7 +3,6 @@ using StreamHouse.IntegrationTests.Browser.Places;
 using StreamHouse.IntegrationTests.Regions;
 using StreamHouse.Tests.Nodes;
 using StreamHouse.Tests.Sites;
-using StreamHouse.Tests.Support;
 
 namespace StreamHouse.IntegrationTests.Browser.Truth;
 
@@ -31,7 +30,8 @@ public sealed class OutageTests(ConsoleFixture fixture) : BrowserTest(fixture)
         foreach (string path in (string[])["/", "/topics", "/cluster"])
         {
             await tab.GoToAsync(path);
-            await Expect(tab.Page.Locator(".notice", new() { HasTextRegex = new("These figures are old|does not respond") }).First).ToBeVisibleAsync();
+            await Expect(tab.Page.Locator(".notice", new() { HasTextRegex = new("These figures are old|does not respond") }).First)
+                .ToBeVisibleAsync();
         }
         await tab.InspectAsync("cluster-old");
         await tab.Page.CloseAsync();
