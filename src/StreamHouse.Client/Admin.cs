@@ -71,22 +71,27 @@ public sealed class Admin : IAdmin
     }
 
     /// <inheritdoc/>
-    public Task DeleteTopicAsync(string topic, CancellationToken ct = default) => DeletePreviewedAsync(topic, recordsMax: null, ct);
+    public Task DeleteTopicAsync(string topic, CancellationToken ct = default) => DeletePreviewedAsync(topic, id: null, recordsMax: null, ct);
 
-    /// <summary>Deletes a topic, unless it has more records than a preview has counted. Null accepts any number.</summary>
-    internal Task DeletePreviewedAsync(string topic, long? recordsMax, CancellationToken ct)
+    /// <summary>Deletes a topic, unless it is another one than a preview has shown, or has more records. Null accepts any.</summary>
+    internal Task DeletePreviewedAsync(string topic, Guid? id, long? recordsMax, CancellationToken ct)
     {
         DeleteTopicRequest request = recordsMax is { } max ? new() { RecordsMax = max } : new();
-        request.Topic = topic;
+        (request.Topic, request.TopicId) = (topic, $"{id}");
         return AboutAsync(topic, _caller.CallAsync(AdminService.DeleteTopic, request, isRepeatable: false, ct));
     }
 
     /// <inheritdoc/>
-    public async Task<IReadOnlyDictionary<int, long>> DeleteRecordsAsync(
-        string topic, IReadOnlyDictionary<int, long> beforeOffsets, CancellationToken ct = default)
+    public Task<IReadOnlyDictionary<int, long>> DeleteRecordsAsync(
+        string topic, IReadOnlyDictionary<int, long> beforeOffsets, CancellationToken ct = default) =>
+        TrimPreviewedAsync(topic, id: null, beforeOffsets, ct);
+
+    /// <summary>Deletes records, unless the topic is another one than a preview has shown. Null accepts any.</summary>
+    internal async Task<IReadOnlyDictionary<int, long>> TrimPreviewedAsync(
+        string topic, Guid? id, IReadOnlyDictionary<int, long> beforeOffsets, CancellationToken ct)
     {
         ArgumentNullException.ThrowIfNull(beforeOffsets);
-        DeleteRecordsRequest request = new() { Topic = topic };
+        DeleteRecordsRequest request = new() { Topic = topic, TopicId = $"{id}" };
         foreach ((int partition, long offset) in beforeOffsets)
         {
             request.Partitions.Add(new DeleteRecordsRequest.Types.Partition { Partition_ = partition, BeforeOffset = offset });

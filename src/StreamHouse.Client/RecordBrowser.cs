@@ -120,14 +120,15 @@ public sealed class RecordBrowser
     // The server orders the records of one request. Only several requests need their times here.
     private async Task<IEnumerable<RecordPosition>> OrderAsync(string topic, RecordPosition[] positions, CancellationToken ct)
     {
-        Dictionary<RecordPosition, long> times = [];
+        const int KeyBytesMax = 256;
+        Dictionary<RecordPosition, TimedRecord> timed = positions.ToDictionary(p => p, p => new TimedRecord(p.Partition, p.Offset, 0, null));
         RecordPosition[] asked = positions.Length > PositionsMax ? positions : [];
-        await foreach (BrowsedRecord record in LookupAsync(topic, asked, ValueDecoding.None, bytesMax: 1, ct).OffContext())
+        await foreach (BrowsedRecord record in LookupAsync(topic, asked, ValueDecoding.None, KeyBytesMax, ct).OffContext())
         {
-            times[record.Position] = record.TimestampMs;
+            int? key = record.Key is { } bytes ? TimeOrder.HashOf(bytes.Span) : null;
+            timed[record.Position] = timed[record.Position] with { TimestampMs = record.TimestampMs, Key = key };
         }
-        return TimeOrder.Of(positions.Select(p => (p.Partition, p.Offset, times.GetValueOrDefault(p))))
-            .Select(p => new RecordPosition(p.Partition, p.Offset));
+        return TimeOrder.Of(timed.Values).Select(p => new RecordPosition(p.Partition, p.Offset));
     }
 
     private static RecordAddress Write(RecordPosition position) => new() { Partition = position.Partition, Offset = position.Offset };

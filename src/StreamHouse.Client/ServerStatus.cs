@@ -62,10 +62,14 @@ public sealed record ObjectUsage(long Objects, long Bytes)
 
 /// <summary>All consumer groups together.</summary>
 /// <param name="Groups">Number of groups.</param>
-/// <param name="Lag">Records that groups have not read yet, in the partitions where they have committed offsets.</param>
+/// <param name="Lag">Records that groups have yet to finish.</param>
 /// <param name="SlowestGroup">The group with the largest lag. Empty if no group has any.</param>
 /// <param name="SlowestLag">The lag of that group.</param>
-public sealed record GroupUsage(int Groups, long Lag, string SlowestGroup, long SlowestLag);
+public sealed record GroupUsage(int Groups, long Lag, string SlowestGroup, long SlowestLag)
+{
+    /// <summary>Whether the lag may be larger, because no leader has reported the end of some partition.</summary>
+    public bool IsPartial { get; init; }
+}
 
 /// <summary>An address on which a server listens.</summary>
 /// <param name="Protocol">grpc, http, or kafka- and the name of a Kafka listener.</param>

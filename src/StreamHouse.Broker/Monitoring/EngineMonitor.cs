@@ -26,15 +26,13 @@ public sealed class EngineMonitor
     /// <summary>Measures the lag of consumer groups, for metrics and its history. Call it every <see cref="MetricsOptions.LagInterval"/>.</summary>
     public async Task MeasureLagAsync(CancellationToken ct)
     {
-        IReadOnlyList<MeasuredLag> withoutCommit = [];
         try
         {
             await _lag.SampleAsync(ct);
-            withoutCommit = _lag.WithoutCommit;
         }
         finally
         {
-            await _topics.MeasureLagAsync(withoutCommit, ct);
+            await _topics.MeasureLagAsync(_lag.WithoutCommit, ct);
         }
     }
 

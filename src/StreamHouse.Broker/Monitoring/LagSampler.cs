@@ -12,6 +12,9 @@ internal sealed class LagSampler(LagReader reader, MetricsOptions options, TimeP
     /// <summary>The most offsets that the sampler reads in an interval, on average. With more, it skips intervals.</summary>
     private const int OffsetsPerInterval = 5000;
 
+    /// <summary>So many partitions without a commit cost as much as one offset, because nothing is read for them.</summary>
+    private const int UncommittedPerOffset = 20;
+
     /// <summary>The intervals for which a sample stands in for later ones that fail, as they do while the metadata elects a leader.</summary>
     private const int FreshIntervals = 4;
 
@@ -41,11 +44,11 @@ internal sealed class LagSampler(LagReader reader, MetricsOptions options, TimeP
         Dictionary<TopicPartition, PartitionStatus> logs = [];
         List<MeasuredLag> largest = [], withoutCommit = [];
         LagHistory.Sample sample = LagHistory.Sample.Empty;
-        int count = 0;
+        long cost = 0;
         await reader.ReadAsync(
             (page, read) =>
             {
-                count += page.Count;
+                cost += page.Sum(position => position.Offset == GroupPosition.NoCommit ? 1 : UncommittedPerOffset);
 
                 // A unified server also finds the groups of other agent groups. They have a prefix, and no client of it can name them.
                 List<MeasuredLag> measured = [.. page.Where(p => !GroupName.HasPrefix(p.Group)).Select(p => Measure(p, read[p.Partition]))];
@@ -55,7 +58,7 @@ internal sealed class LagSampler(LagReader reader, MetricsOptions options, TimeP
                 withoutCommit = [.. withoutCommit.Concat(others).OrderByDescending(m => m.Lag).Take(OffsetsPerInterval)];
             },
             ct);
-        (_skips, _logs, _measured, _withoutCommit) = (count / OffsetsPerInterval, logs, largest, withoutCommit);
+        (_skips, _logs, _measured, _withoutCommit) = ((int)(cost / UncommittedPerOffset / OffsetsPerInterval), logs, largest, withoutCommit);
         DateTimeOffset now = clock.GetUtcNow();
         History.Add(now, sample);
         _whole = _skips > 0 ? null : new(now, LaggingGroup.Rank(_measured.Select(m => new LaggingGroup(m.Group, m.Lag)), OffsetsPerInterval));

@@ -67,7 +67,9 @@ internal sealed class LocalServer(
         GroupLag sum = default;
         await lags.ReadAsync(
             (positions, logs) => sum = positions.GroupBy(position => position.Group, position => position.LagIn(logs[position.Partition]))
-                .Aggregate(sum, (before, group) => before.Add(GroupName.WithoutPrefix(group.Key), group.Sum())),
+                .Aggregate(
+                    sum with { IsPartial = sum.IsPartial || positions.Exists(position => logs[position.Partition].LacksTail) },
+                    (before, group) => before.Add(GroupName.WithoutPrefix(group.Key), group.Sum())),
             ct);
         return sum;
     }

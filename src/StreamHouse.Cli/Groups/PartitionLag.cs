@@ -30,7 +30,7 @@ internal sealed record PartitionLag(TopicPartition Partition, long? Committed, l
     private static PartitionLag Of(LagInPartition row) => new(
         row.Partition, row.Committed, row.StartOffset, row.EndOffset, row.Lag ?? 0, row.MemberId)
     {
-        IsPartial = row.IsPartial,
+        IsPartial = row.IsPartial || row.Lag is null,
         OpenOffset = row.OpenOffset,
     };
 }

@@ -83,10 +83,11 @@ internal static class StatusCommand
 
     private static string GroupsOf(ServerStatus status) => status.Groups is not { } groups ? "unknown"
         : groups.Groups == 0 ? "none"
-        : groups.SlowestGroup.Length == 0 ? $"{groups.Groups}, no lag"
+        : groups.SlowestGroup.Length == 0 ? $"{groups.Groups}, {(groups.IsPartial ? "lag unknown" : "no lag")}"
         : string.Create(
             CultureInfo.InvariantCulture,
-            $"{groups.Groups}, lag {Plural.Of(groups.Lag, "record")}, most in {groups.SlowestGroup} ({groups.SlowestLag:N0})");
+            $"{groups.Groups}, lag {(groups.IsPartial ? "at least " : "")}{Plural.Of(groups.Lag, "record")}, "
+            + $"most in {groups.SlowestGroup} ({groups.SlowestLag:N0})");
 
     private static string ObjectsOf(ServerStatus status) =>
         status.Objects is { } objects ? $"{ByteText.Format(objects.Bytes)} in {Plural.Of(objects.Objects, "object")}" : "unknown size";
@@ -105,7 +106,9 @@ internal static class StatusCommand
 
     private static object JsonOf(GroupUsage? usage) => usage is null
         ? new { }
-        : new { Count = usage.Groups, usage.Lag, Slowest = usage.SlowestGroup.Length > 0 ? usage.SlowestGroup : null, usage.SlowestLag };
+        : JsonOutput.Join(
+            new { Count = usage.Groups, usage.Lag, Slowest = usage.SlowestGroup.Length > 0 ? usage.SlowestGroup : null, usage.SlowestLag },
+            usage.IsPartial ? new { Partial = true } : null);
 
     private static object JsonOf(ObjectUsage? usage) => usage switch
     {

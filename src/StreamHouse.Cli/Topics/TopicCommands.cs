@@ -224,9 +224,11 @@ internal static class TopicCommands
             await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
             List<string> losses = [];
             Dictionary<string, long?> counts = [];
+            Dictionary<string, Guid?> ids = [];
             foreach (string name in parse.GetValue(names)!.Distinct())
             {
                 await DeletedTopics.NameBranchesAsync(client, name, terminal, ct);
+                ids[name] = confirmation.CanAsk ? await Losses.IdentifyAsync(client.Admin, name, ct) : null;
                 if ((counts[name] = await Losses.CountAsync(client.Admin, name, ct)) is not 0 and var records)
                 {
                     losses.Add($"{Losses.Describe(records)} of {name}");
@@ -238,7 +240,8 @@ internal static class TopicCommands
             await confirmation.AskAsync(parse, sentences.Count > 0 ? string.Join(' ', sentences) : null, ct);
             Deletions deletions = new("topic", isDryRun: false, parse.GetValue(ifExists) ? StreamHouseErrorCode.UnknownTopic : null);
             await deletions.RunAsync(
-                parse.GetValue(names)!, name => client.Admin.DeletePreviewedAsync(name, confirmation.LimitTo(parse, counts[name]), ct), ct);
+                parse.GetValue(names)!,
+                name => client.Admin.DeletePreviewedAsync(name, ids[name], confirmation.LimitTo(parse, counts[name]), ct), ct);
             int exitCode = deletions.Write(terminal, parse.GetValue(output));
             await DeletedTopics.OfferUndeleteAsync(client, sentences.Count > 0 ? deletions.Deleted : [], terminal, ct);
             return exitCode;

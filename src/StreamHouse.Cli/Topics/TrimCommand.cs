@@ -55,14 +55,15 @@ internal static class TrimCommand
             await using StreamHouseClient client = await Session.OpenAsync(parse, globals, ct);
             string topic = parse.GetValue(name)!;
             int[] only = parse.GetValue(partitions)!;
+            Guid? id = await Losses.IdentifyAsync(client.Admin, topic, ct);
             List<Trim> trims = await PlanAsync(client.Admin, topic, only.Length > 0 ? only : null, parse.GetValue(offset), parse.GetValue(time), ct);
             bool isDryRun = parse.GetValue(dryRun);
             if (!isDryRun)
             {
                 long records = trims.Sum(trim => trim.NewStart - trim.OldStart);
                 await confirmation.AskAsync(parse, records > 0 ? $"This deletes {Losses.Describe(records)} of {topic}." : null, ct);
-                IReadOnlyDictionary<int, long> starts = await client.Admin.DeleteRecordsAsync(
-                    topic, trims.ToDictionary(trim => trim.Partition, trim => trim.NewStart), ct);
+                IReadOnlyDictionary<int, long> starts = await client.Admin.TrimPreviewedAsync(
+                    topic, id, trims.ToDictionary(trim => trim.Partition, trim => trim.NewStart), ct);
                 trims = [.. trims.Select(trim => trim with { NewStart = starts[trim.Partition] })];
             }
             Write(terminal, parse.GetValue(output), topic, trims, isDryRun);

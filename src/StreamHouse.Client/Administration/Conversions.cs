@@ -111,7 +111,8 @@ internal static class Conversions
             {
                 DeadBytes = objects.HasDeadBytes ? objects.DeadBytes : null, HeldBytes = objects.HasHeldBytes ? objects.HeldBytes : null,
             },
-            Groups = status.Groups is { } groups ? new GroupUsage(groups.Groups, groups.Lag, groups.SlowestGroup, groups.SlowestLag) : null,
+            Groups = status.Groups is { } groups
+                ? new GroupUsage(groups.Groups, groups.Lag, groups.SlowestGroup, groups.SlowestLag) { IsPartial = groups.IsPartial } : null,
             DiskBytes = status.DiskBytes,
             DiskFreeBytes = status.DiskFreeBytes,
         };

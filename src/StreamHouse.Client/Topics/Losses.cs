@@ -43,6 +43,20 @@ internal static class Losses
             ? all.Sum(p => p.HighWatermark - p.LogStartOffset) : null,
         ct);
 
+    /// <summary>Returns a topic's id, or null if the server cannot tell. Ask for it before counting.</summary>
+    public static async Task<Guid?> IdentifyAsync(Admin admin, string topic, CancellationToken ct)
+    {
+        Guid? id = null;
+        await TryAsync(ReadAsync, ct).OffContext();
+        return id;
+
+        async Task<long?> ReadAsync(CancellationToken limit)
+        {
+            id = (await admin.GetTopicAsync(topic, limit).OffContext()).Topic.Id;
+            return null;
+        }
+    }
+
     /// <summary>Such as <c>1,204 records</c>.</summary>
     public static string Describe(long? records) => records is null
         ? "an unknown number of records" : string.Create(CultureInfo.InvariantCulture, $"{records:N0} record{(records == 1 ? "" : "s")}");

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using StreamHouse.Client.Async;
 using StreamHouse.Records;
 using StreamHouse.Records.Json;
@@ -93,6 +94,10 @@ internal sealed class SchemaEncoder(SchemaAdmin registry, ChosenSchema? keys, Ch
     {
         if (schema is null || !NeedsEncoding(json))
         {
+            if (schema is not null && json is { } bytes && BinaryPrimitives.ReadInt32BigEndian(bytes.Span[1..]) is var id && id != schema.Id)
+            {
+                Warn(schema, line, $"It is encoded already, with the schema {id} instead of {schema.Id}. It was written unchecked.");
+            }
             return json;
         }
         PayloadEncoding payload = encoded.Dequeue();
@@ -100,11 +105,16 @@ internal sealed class SchemaEncoder(SchemaAdmin registry, ChosenSchema? keys, Ch
         {
             throw Refuse(new SchemaMisfit(schema, line, json.GetValueOrDefault(), problem));
         }
-        if (payload.Warning is { } warning && _warnings.Count < WarningsMax && _warnings.Add(warning))
+        Warn(schema, line, payload.Warning);
+        return payload.Bytes;
+    }
+
+    private void Warn(ChosenSchema schema, long line, string? warning)
+    {
+        if (warning is not null && _warnings.Count < WarningsMax && _warnings.Add(warning))
         {
             warn($"in the {schema.Part} of line {line}, and perhaps of later lines: {warning}");
         }
-        return payload.Bytes;
     }
 
     // The result is lazy, so that a bad line throws only after the lines before it were taken.

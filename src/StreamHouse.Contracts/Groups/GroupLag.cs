@@ -6,6 +6,10 @@ namespace StreamHouse.Contracts.Groups;
 /// <param name="SlowestRecords">The lag of that group.</param>
 public readonly record struct GroupLag(long Records, string? SlowestGroup, long SlowestRecords)
 {
+    /// <summary>Whether it may be larger, because no leader has reported the end of some partition.</summary>
+    public bool IsPartial { get; init; }
+
     /// <summary>Adds the whole lag of another group.</summary>
-    public GroupLag Add(string group, long lag) => lag > SlowestRecords ? new(Records + lag, group, lag) : this with { Records = Records + lag };
+    public GroupLag Add(string group, long lag) =>
+        (lag > SlowestRecords ? this with { SlowestGroup = group, SlowestRecords = lag } : this) with { Records = Records + lag };
 }

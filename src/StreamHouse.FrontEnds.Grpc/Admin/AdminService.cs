@@ -111,14 +111,14 @@ internal sealed class AdminService(IBroker broker, ServerIdentity identity, Time
 
     public override async Task<DeleteTopicResponse> DeleteTopic(DeleteTopicRequest request, ServerCallContext context)
     {
-        await Changes(context).DeleteTopicAsync(
-            await broker.RequireAsync(request.Topic), request.HasRecordsMax ? request.RecordsMax : null, context.CancellationToken);
+        TopicDescription topic = AgreedLoss.CheckTopic(request.TopicId, await broker.RequireAsync(request.Topic));
+        await Changes(context).DeleteTopicAsync(topic, request.HasRecordsMax ? request.RecordsMax : null, context.CancellationToken);
         return new DeleteTopicResponse();
     }
 
     public override async Task<DeleteRecordsResponse> DeleteRecords(DeleteRecordsRequest request, ServerCallContext context)
     {
-        TopicDescription topic = await broker.RequireAsync(request.Topic);
+        TopicDescription topic = AgreedLoss.CheckTopic(request.TopicId, await broker.RequireAsync(request.Topic));
         // Start all partitions before waiting: records that are not yet in objects are uploaded first, and one upload can serve all partitions.
         Task<long>[] deletions = [.. request.Partitions.Select(
             partition => Changes(context).DeleteRecordsAsync(topic, partition.Partition_, partition.BeforeOffset, context.CancellationToken))];

@@ -80,6 +80,7 @@ internal sealed class StatusService(IBroker broker, ServerIdentity identity, Tim
                 Lag = usage.Lag.Records,
                 SlowestGroup = usage.Lag.SlowestGroup is not { } group ? "" : caller.May(Right.DescribeGroup, group) ? group : "a hidden group",
                 SlowestLag = usage.Lag.SlowestRecords,
+                IsPartial = usage.Lag.IsPartial,
             };
         }
         catch (Exception e) when (e is BrokerException || (e is OperationCanceledException && !ct.IsCancellationRequested))

@@ -41,7 +41,7 @@ internal sealed class SchemaTrial(IBroker broker, RegistryParts parts, BrowsingT
         long began = clock.GetTimestamp();
         using ChunkReader reader = new(broker, caller, topic, memory, clock, ct);
         OffsetRange[] ranges = await new SearchRanges(broker.Partitions, topic, new V1.SearchRecordsRequest(), ct)
-            .FindAsync([.. Enumerable.Range(0, topic.Partitions)], reader, isLate: false);
+            .FindAsync([.. Enumerable.Range(0, topic.Partitions)], reader, mayPutOff: false);
 
         // The schemas of all these records were registered before the ranges were found.
         TrialTally tally = new(await reads.ReadAsync(), parts.Parser, draft.RequireParsed(), request.Keys);

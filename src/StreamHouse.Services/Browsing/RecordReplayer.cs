@@ -71,14 +71,14 @@ internal sealed class RecordReplayer(IBroker broker, BrowsingTurns turns, Respon
     // Returns the oldest records that fit into one call. The others remain, so no later record overtakes them.
     private static async Task<List<RecordAddress>> ChooseAsync(ChunkReader reader, RecordAddress[] positions, ReplayRecordsResponse outcome)
     {
-        Dictionary<(int Partition, long Offset), (long Ms, long Bytes)> seen = [];
+        Dictionary<(int Partition, long Offset), (long Ms, int? Key, long Bytes)> seen = [];
         foreach (IGrouping<int, long> part in positions.GroupBy(p => p.Partition, p => p.Offset))
         {
             long read = 0;
             bool isComplete = await reader.ReadAtAsync(part.Key, part, (in Record record) =>
             {
                 long size = SizeOf(record);
-                seen[(part.Key, record.Offset)] = (record.Timestamp, size);
+                seen[(part.Key, record.Offset)] = (record.Timestamp, record.IsKeyNull ? null : TimeOrder.HashOf(record.Key.Span), size);
                 return (read += size) < CallBytesMax;
             });
             foreach (long offset in part.Where(offset => !seen.ContainsKey((part.Key, offset))))
@@ -90,13 +90,14 @@ internal sealed class RecordReplayer(IBroker broker, BrowsingTurns turns, Respon
                 else
                 {
                     // It follows a whole call of its partition, so it is not chosen.
-                    seen[(part.Key, offset)] = (long.MinValue, 0);
+                    seen[(part.Key, offset)] = (long.MinValue, null, 0);
                 }
             }
         }
         List<RecordAddress> chosen = [];
         long bytes = 0;
-        foreach ((int partition, long offset) in TimeOrder.Of(seen.Select(one => (one.Key.Partition, one.Key.Offset, one.Value.Ms))))
+        IEnumerable<TimedRecord> all = seen.Select(one => new TimedRecord(one.Key.Partition, one.Key.Offset, one.Value.Ms, one.Value.Key));
+        foreach ((int partition, long offset) in TimeOrder.Of(all))
         {
             (bytes < CallBytesMax ? (ICollection<RecordAddress>)chosen : outcome.Remaining).Add(new() { Partition = partition, Offset = offset });
             bytes += seen[(partition, offset)].Bytes;

@@ -146,9 +146,11 @@ internal sealed class RecordSearch(
         RecordLenses lenses = LensesOf(caller, topic, request.Decoding);
         RecordFilter filter = new(request, lenses, Compile);
         using ChunkReader reader = new(broker, caller, topic, memory, clock, ct);
-        ranges = ranges.Count > 0 ? ranges : await finder.FindAsync(partitions, reader, isLate: cursor.Pass == SearchPass.Late);
-        SearchPass pass = finder.HasLeftLate ? SearchPass.First : cursor.Pass;
-        CursorHistory? history = await CursorHistory.FollowAsync(broker, cursor, [.. partitions.Select(p => new TopicPartition(topic.Id, p))], ranges, ct);
+        ranges = ranges.Count > 0 ? ranges : await finder.FindAsync(partitions, reader, mayPutOff: !broker.Cluster.HasOlderServers);
+        IReadOnlyList<OffsetRange> later = finder.Later.Exists(range => range.Count > 0) ? finder.Later : cursor.Later;
+        IReadOnlyList<OffsetRange> ends = later.Count > 0 ? later : ranges;
+        CursorHistory? history =
+            await CursorHistory.FollowAsync(broker, cursor, [.. partitions.Select(p => new TopicPartition(topic.Id, p))], ends, ct);
         PartitionScan[] scans =
             [.. partitions.Zip(ranges, (p, r) => new PartitionScan(p, r, request.Order == SearchOrder.Unspecified, filter, limit))];
         List<(PartitionScan Scan, long Offset)> matches = await PageScan.FindAsync(scans, reader, limit, clock);
@@ -160,13 +162,13 @@ internal sealed class RecordSearch(
         OffsetRange[] left = [.. scans.Select(scan => unsent.Contains(scan) ? scan.LeftFrom(unsent[scan].First()) : scan.Left)];
         SearchRecordsResponse page = new()
         {
-            Records = { shown.Records }, Remaining = left.Sum(r => r.Count), PartlySearched = filter.PartlySearched,
+            Records = { shown.Records }, Remaining = left.Concat(later).Sum(r => r.Count), PartlySearched = filter.PartlySearched,
             PartitionsLeft = all.Count() - cursor.Skipped - partitions.Length,
         };
-        page.Scanned = ranges.Sum(r => r.Count) - page.Remaining;
-        SearchCursor? next = isLive || page.Remaining > 0 ? new(cursor.Skipped, left) { History = history, Pass = pass }
-            : page.PartitionsLeft > 0 ? new(cursor.Skipped + partitions.Length, []) { Pass = pass }
-            : pass == SearchPass.First ? new(0, []) { Pass = SearchPass.Late }
+        page.Scanned = ranges.Concat(later).Sum(r => r.Count) - page.Remaining;
+        SearchCursor? next = isLive || left.Any(r => r.Count > 0) ? new(cursor.Skipped, left) { History = history, Later = later }
+            : later.Count > 0 ? new(cursor.Skipped, later) { History = history }
+            : page.PartitionsLeft > 0 ? new(cursor.Skipped + partitions.Length, [])
             : null;
         page.Cursor = next?.Format(topic.Id) ?? "";
         caller.Charge(QuotaKind.FetchedBytes, page.CalculateSize());

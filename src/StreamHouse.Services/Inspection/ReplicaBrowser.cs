@@ -21,7 +21,7 @@ internal static class ReplicaBrowser
         where topic is not null
         select new PartitionWithReplicas(topic, led.Key.Partition, led.Value);
 
-    /// <summary>Returns a page of partitions. Only the leaders of that page are asked for the lags.</summary>
+    /// <summary>Returns a page of the selected partitions, and counts all. Only the leaders of that page are asked for the lags.</summary>
     public static async Task<ReplicaPage> ListAsync(
         IBroker broker, ReplicaScope scope, Predicate<string> selects, ReplicaFilter filter, Page page, CancellationToken ct)
     {
@@ -31,12 +31,12 @@ internal static class ReplicaBrowser
         PartitionWithReplicas[] all =
         [
             .. from found in scope.Expand(broker)
-               where selects(found.Topic.Name)
                let replicas = view?.ReplicasOf(found.Id)
                where replicas is not null
                select new PartitionWithReplicas(found.Topic, found.Id.Partition, replicas),
         ];
-        PartitionWithReplicas[] rows = [.. page.Cut(all.Where(p => p.Matches(filter)))];
+        PartitionWithReplicas[] selected = [.. all.Where(p => p.Matches(filter) && selects(p.Topic.Name))];
+        PartitionWithReplicas[] rows = [.. page.Cut(selected)];
         if (rows.Length > 0 && broker.Cluster.Replicas is { } admin)
         {
             IReadOnlyDictionary<TopicPartition, PartitionReplicas> asked = await admin.DescribeAsync([.. rows.Select(p => p.Id)], ct);
@@ -45,7 +45,7 @@ internal static class ReplicaBrowser
         ReplicaCounts counts = new(all.Length, Count(ReplicaFilter.UnderReplicated), Count(ReplicaFilter.Migrating), Count(ReplicaFilter.Offline));
         IEnumerable<string> active = view?.Holders.Where(h => h.State == HolderState.Active).Select(h => h.AgentId) ?? [];
         string[] agents = [.. active.Except(view?.Nodes.Where(node => node.IsDraining).Select(node => node.AgentId) ?? [])];
-        return new ReplicaPage([.. rows.Select(p => isOld ? p.ShowConfirmed() : p.Show())], Count(filter), counts, agents) { IsOld = isOld };
+        return new ReplicaPage([.. rows.Select(p => isOld ? p.ShowConfirmed() : p.Show())], selected.Length, counts, agents) { IsOld = isOld };
 
         int Count(ReplicaFilter only) => all.Count(p => p.Matches(only));
     }

@@ -274,17 +274,25 @@ public sealed partial class RecordsPage
     }
 
     // Without a selection, a download repeats the search, because the page has only some of the matches.
-    private Task DownloadAsync() => SelectedCount > 0 || _feed!.IsLive ? ExportRowsAsync($"{Topic}.jsonl") : Script.ExportAsync(
-        new RecordExport(
-            Client.Records.SearchAsync(_query! with { Limit = ExportedRowsMax, BytesMax = ExportedBytesMax }).SelectMany(page => page.Records),
-            LineOf, $"{Topic}.jsonl") { IsReversed = Order != "oldest" },
-        Leaving);
+    private Task DownloadAsync()
+    {
+        if (SelectedCount > 0 || _feed!.IsLive)
+        {
+            return ExportRowsAsync($"{Topic}.jsonl");
+        }
+
+        // From the newest back to an end time, late records would come last.
+        RecordOrder order = _query is { Until: not null, Offset: null } ? RecordOrder.Oldest : _query!.Order;
+        RecordQuery all = _query with { Order = order, Limit = ExportedRowsMax, BytesMax = ExportedBytesMax };
+        RecordExport export = new(Client.Records.SearchAsync(all).SelectMany(page => page.Records), LineOf, $"{Topic}.jsonl");
+        return Script.ExportAsync(export with { IsReversed = order != RecordOrder.Oldest }, Leaving);
+    }
 
     private Task ExportRowsAsync(string? file) => Script.ExportAsync(
         Export(Chosen, LineOf, file) with
         {
             IsReversed = Order != "oldest",
-            IsPartial = SelectedCount == 0 && (!_feed!.IsComplete || _feed.Dropped > 0),
+            IsPartial = (SelectedCount == 0 || SelectedCount == _feed!.Rows.Count) && (!_feed!.IsComplete || _feed.Dropped > 0),
         },
         Leaving);
 

@@ -19,7 +19,8 @@ internal sealed class TopicSchemas
     /// <summary>Wait for it before encoding. Otherwise a quick person would send plain text to a topic that has a schema.</summary>
     public Task Loading { get; private set; } = Task.CompletedTask;
 
-    public Task LoadAsync(ConsoleSession session, string topic) => Loading = FindAsync(session, topic);
+    /// <summary>Only <see cref="Loading"/> has a failure, so the dialog shows it when it sends.</summary>
+    public async Task LoadAsync(ConsoleSession session, string topic) => await Task.WhenAny(Loading = FindAsync(session, topic));
 
     private async Task FindAsync(ConsoleSession session, string topic)
     {
@@ -33,6 +34,10 @@ internal sealed class TopicSchemas
                 Offered = first with { Subjects = [.. new[] { key, value }.OfType<SubjectInfo>().UnionBy(first.Subjects, s => s.Name)] };
                 (Key.Subject, Value.Subject) = (key?.Name, value?.Name);
             }
+        }
+        catch (StreamHouseException e) when (e.IsRetriable || e.Code is StreamHouseErrorCode.TimedOut or StreamHouseErrorCode.Unavailable)
+        {
+            throw new FormatException($"The topic's schemas could not be read, so open this dialog again. {e.Message}", e);
         }
         catch (Exception e) when (e is StreamHouseException or ObjectDisposedException)
         {

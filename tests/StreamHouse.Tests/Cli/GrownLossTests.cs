@@ -18,6 +18,25 @@ public sealed class GrownLossTests : SchemaCommandRig
         (await StoredAsync()).Count.ShouldBe(3);
     }
 
+    [Theory]
+    [InlineData("topic delete orders")]
+    [InlineData("topic trim orders --before-offset 2")]
+    public async Task Later_topic_of_the_same_name_is_spared(string line)
+    {
+        await RunAsync("produce orders", "a\nb\nc\n");
+
+        await ShouldRefuseAsync(line, ReplaceAsync, "is another topic by now");
+
+        (await StoredAsync()).Count.ShouldBe(2);
+
+        async Task ReplaceAsync()
+        {
+            await RunAsync("topic delete orders");
+            await RunAsync("topic create orders --partitions 1");
+            await RunAsync("produce orders", "d\ne\n");
+        }
+    }
+
     [Fact]
     public async Task Discard_is_refused()
     {

@@ -30,7 +30,8 @@ internal static class LinkGauges
 
         void ObserveLag(ObservedMetric offsets, ObservedMetric seconds, ObservedMetric states, Func<IEnumerable<Follower>> followers)
         {
-            metrics.Observe(offsets, () => Show(followers()).Select(link => Sample(link.Key, link.Sum(p => p.LagOffsets))));
+            metrics.Observe(offsets, () => Show(followers()).Where(link => link.Any(p => p.LagOffsets > 0) || !link.Any(p => p.IsLagPartial))
+                .Select(link => Sample(link.Key, link.Sum(p => p.LagOffsets))));
             metrics.Observe(seconds, () => Show(followers()).Select(link => Sample(link.Key, link.Max(p => p.Lag.TotalSeconds))));
             metrics.Observe(states, () => Show(followers()).SelectMany(link => link.CountBy(p => p.State).Select(
                 state => MetricSample.Of(

@@ -34,6 +34,10 @@ internal sealed record StoredQueue(string Group, TopicDescription Topic, IReadOn
     public QueueStatus Describe(Dictionary<TopicPartition, PartitionStatus> logs, HashSet<TopicId> mirrors, QueueServices services)
     {
         List<string> warnings = [];
+        if (Rows.FirstOrDefault(row => logs[row.Partition].LacksTail) is { } unled)
+        {
+            warnings.Add($"No leader has reported the end of partition {unled.Partition.Partition}, so more records may be ready.");
+        }
         if (Rows.FirstOrDefault(row => row.IsFull) is { } full)
         {
             warnings.Add($"Partition {full.Partition.Partition} is at the limit of open records, so it reaches no new ones. None is lost. "

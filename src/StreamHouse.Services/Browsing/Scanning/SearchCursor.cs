@@ -11,19 +11,6 @@ internal readonly record struct OffsetRange(long From, long To)
     public long Count => To - From;
 }
 
-/// <summary>A search from the newest record back to an end time reads the likely offsets first, and then the later ones.</summary>
-internal enum SearchPass
-{
-    /// <summary>The search needs no other pass.</summary>
-    Only,
-
-    /// <summary>Later offsets remain after this pass.</summary>
-    First,
-
-    /// <summary>It looks for records whose times are out of order.</summary>
-    Late,
-}
-
 /// <summary>The remaining offsets of a search. The client keeps it, so that any server can continue.</summary>
 /// <param name="Skipped">The number of partitions that are complete.</param>
 /// <param name="Ranges">The ranges of the next partitions. Empty if the search has not begun them.</param>
@@ -34,13 +21,17 @@ internal sealed record SearchCursor(int Skipped, IReadOnlyList<OffsetRange> Rang
 
     private const byte PlainVersion = 1;
     private const byte HistoryVersion = 2;
-    private const int PassShift = 4;
+    private const byte LaterVersion = 3;
     private const long OffsetMax = long.MaxValue / PartitionsMax;
 
     /// <summary>The history of the ranges. Null without ranges, and in a cursor that a server before 0.7 can read.</summary>
     public CursorHistory? History { get; init; }
 
-    public SearchPass Pass { get; init; }
+    /// <summary>
+    /// For each range, the offsets to read after all ranges. A search from the newest record back to an end time leaves the unlikely ones until
+    /// then. Empty if there are none, and always without a <see cref="History"/>.
+    /// </summary>
+    public IReadOnlyList<OffsetRange> Later { get; init; } = [];
 
     /// <exception cref="FormatException">The text is not a cursor of this topic.</exception>
     public static SearchCursor Parse(string text, TopicId topic)
@@ -52,23 +43,24 @@ internal sealed record SearchCursor(int Skipped, IReadOnlyList<OffsetRange> Rang
         try
         {
             using BinaryReader reader = new(new MemoryStream(Base64Url.DecodeFromChars(text)));
-            (int pass, int version) = Math.DivRem((int)reader.ReadByte(), 1 << PassShift);
-            bool isOwn = Enum.IsDefined((SearchPass)pass) && version is PlainVersion or HistoryVersion
-                && new Guid(reader.ReadBytes(16)) == topic.Value;
+            byte version = reader.ReadByte();
+            bool hasHistory = version >= HistoryVersion;
+            bool isOwn = version is PlainVersion or HistoryVersion or LaterVersion && new Guid(reader.ReadBytes(16)) == topic.Value;
             int skipped = reader.Read7BitEncodedInt();
-            string mark = version == HistoryVersion ? Encoding.ASCII.GetString(reader.ReadBytes(reader.ReadByte())) : "";
+            string mark = hasHistory ? Encoding.ASCII.GetString(reader.ReadBytes(reader.ReadByte())) : "";
             List<long> epochs = [];
-            List<OffsetRange> ranges = [];
+            List<OffsetRange> ranges = [], later = [];
             while (reader.BaseStream.Position < reader.BaseStream.Length && ranges.Count <= PartitionsMax)
             {
-                long from = reader.Read7BitEncodedInt64();
-                ranges.Add(new OffsetRange(from, from + reader.Read7BitEncodedInt64()));
-                epochs.Add(version == HistoryVersion ? reader.Read7BitEncodedInt64() - 1 : -1);
+                ranges.Add(ReadRange(reader));
+                later.AddRange(version == LaterVersion ? [ReadRange(reader)] : []);
+                epochs.Add(hasHistory ? reader.Read7BitEncodedInt64() - 1 : -1);
             }
             isOwn &= mark.Length == 0 || ReadHistory.IsMark(mark);
-            CursorHistory? history = version == HistoryVersion ? new(mark.Length == 0 ? null : mark, epochs) : null;
-            return isOwn && skipped >= 0 && ranges.Count <= PartitionsMax && ranges.All(r => r.From >= 0 && r.From <= r.To && r.To < OffsetMax)
-                ? new SearchCursor(skipped, ranges) { History = history, Pass = (SearchPass)pass } : throw new FormatException();
+            CursorHistory? history = hasHistory ? new(mark.Length == 0 ? null : mark, epochs) : null;
+            isOwn &= ranges.Concat(later).All(r => r.From >= 0 && r.From <= r.To && r.To < OffsetMax);
+            return isOwn && skipped >= 0 && ranges.Count <= PartitionsMax
+                ? new SearchCursor(skipped, ranges) { History = history, Later = later } : throw new FormatException();
         }
         catch (Exception e) when (e is FormatException or IOException or ArgumentException)
         {
@@ -80,7 +72,7 @@ internal sealed record SearchCursor(int Skipped, IReadOnlyList<OffsetRange> Rang
     {
         using MemoryStream bytes = new();
         using BinaryWriter writer = new(bytes);
-        writer.Write((byte)(((int)Pass << PassShift) | (History is null ? PlainVersion : HistoryVersion)));
+        writer.Write(History is null ? PlainVersion : Later.Count == 0 ? HistoryVersion : LaterVersion);
         writer.Write(topic.Value.ToByteArray());
         writer.Write7BitEncodedInt(Skipped);
         if (History is not null)
@@ -91,13 +83,28 @@ internal sealed record SearchCursor(int Skipped, IReadOnlyList<OffsetRange> Rang
         }
         for (int i = 0; i < Ranges.Count; i++)
         {
-            writer.Write7BitEncodedInt64(Ranges[i].From);
-            writer.Write7BitEncodedInt64(Ranges[i].Count);
+            WriteRange(writer, Ranges[i]);
             if (History is not null)
             {
+                if (Later.Count > 0)
+                {
+                    WriteRange(writer, Later[i]);
+                }
                 writer.Write7BitEncodedInt64(History.Epochs[i] + 1);
             }
         }
         return Base64Url.EncodeToString(bytes.ToArray());
+    }
+
+    private static OffsetRange ReadRange(BinaryReader reader)
+    {
+        long from = reader.Read7BitEncodedInt64();
+        return new OffsetRange(from, from + reader.Read7BitEncodedInt64());
+    }
+
+    private static void WriteRange(BinaryWriter writer, OffsetRange range)
+    {
+        writer.Write7BitEncodedInt64(range.From);
+        writer.Write7BitEncodedInt64(range.Count);
     }
 }

@@ -20,11 +20,11 @@ internal sealed class SearchRanges(IPartitions log, TopicDescription topic, Sear
     // Lookups that run together share their reads of the metadata. But each search by time may load a part of an object.
     private int LookupsMax => request.HasSinceMs || request.HasUntilMs ? 8 : SearchCursor.PartitionsMax;
 
-    /// <summary>Whether <see cref="FindAsync(int[], ChunkReader, bool)"/> has left offsets to <see cref="SearchPass.Late"/>.</summary>
-    public bool HasLeftLate { get; private set; }
+    /// <summary>The offsets that <see cref="FindAsync(int[], ChunkReader, bool)"/> has put off. See <see cref="SearchCursor.Later"/>.</summary>
+    public List<OffsetRange> Later { get; } = [];
 
-    /// <summary>Finds the ranges of a new search, or those of its late pass.</summary>
-    public async Task<OffsetRange[]> FindAsync(int[] partitions, ChunkReader reader, bool isLate)
+    /// <summary>Finds the ranges of a new search.</summary>
+    public async Task<OffsetRange[]> FindAsync(int[] partitions, ChunkReader reader, bool mayPutOff)
     {
         OffsetPatience patience = new();
         List<OffsetRange> ranges = [];
@@ -33,10 +33,10 @@ internal sealed class SearchRanges(IPartitions log, TopicDescription topic, Sear
             (OffsetRange, long)[] found = await Task.WhenAll(some.Select(partition => FindAsync(new TopicPartition(topic.Id, partition), patience)));
             foreach ((int partition, (OffsetRange range, long cut)) in some.Zip(found))
             {
-                bool mayCut = cut < range.To && await HasEndedAsync(reader, partition, range with { From = cut });
+                bool mayCut = mayPutOff && cut < range.To && await HasEndedAsync(reader, partition, range with { From = cut });
                 long border = mayCut ? Math.Max(range.From, cut) : range.To;
-                HasLeftLate |= !isLate && border < range.To;
-                ranges.Add(isLate ? range with { From = border } : range with { To = border });
+                ranges.Add(range with { To = border });
+                Later.Add(range with { From = border });
             }
         }
         return [.. ranges];

@@ -101,11 +101,24 @@ internal sealed class Masks
         return "";
     });
 
+    // A Timestamp of Protobuf is shown as a text, but its schema has these two fields.
+    private static bool SelectsPartOfTime(JsonPath path, uint states, ref Utf8JsonReader value)
+    {
+        return states != 0 && value.TokenType == JsonTokenType.String && value.ValueSpan is [.., (byte)'Z']
+            && (Selects("\"seconds\""u8) || Selects("\"nanos\""u8)) && value.TryGetDateTimeOffset(out _);
+
+        bool Selects(ReadOnlySpan<byte> member)
+        {
+            Utf8JsonReader name = new(member);
+            return name.Read() && path.Selects(path.EnterMember(states, ref name));
+        }
+    }
+
     private void MaskValue(ref Copy copy, scoped ReadOnlySpan<uint> states)
     {
         for (int i = 0; i < states.Length; i++)
         {
-            if (_paths[i].Selects(states[i]))
+            if (_paths[i].Selects(states[i]) || SelectsPartOfTime(_paths[i], states[i], ref copy.Reader))
             {
                 int start = (int)copy.Reader.TokenStartIndex;
                 copy.Reader.Skip();

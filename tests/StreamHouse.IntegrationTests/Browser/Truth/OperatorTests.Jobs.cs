@@ -12,6 +12,15 @@ public abstract partial class OperatorTests
         await CreateAsync("jobs", records: 5);
         await Admin.Queues.CreateAsync("jobs", "printers");
         await KillAsync("jobs", "printers", records: 2);
+        await Admin.Security.AddUserAsync("dana", "dana-secret");
+        await Admin.Security.AddAclsAsync(
+        [
+            new("User:dana", AccessOperation.Read, AccessResource.Topic, "jobs"),
+            new("User:dana", AccessOperation.Read, AccessResource.Topic, "printers.dead-letters"),
+            new("User:dana", AccessOperation.Read, AccessResource.Group, "printers"),
+            new("User:dana", AccessOperation.Describe, AccessResource.Cluster, "kafka-cluster"),
+        ]);
+        await Expect((await VisitAsNewUserAsync("/groups/printers", "dana")).Row("offset 1 of partition 0")).ToContainTextAsync("rejected");
         ConsoleTab tab = await VisitAsync("/queues?search=printers");
 
         await tab.Row("printers").GetByTitle("Show the dead records").ClickAsync();

@@ -81,9 +81,9 @@ public abstract partial class OperatorTests
     }
 
     [Fact]
-    public async Task Import_shows_its_progress_and_after_a_reload_the_line_where_it_has_stopped()
+    public async Task Large_import_shows_its_progress_and_continues_after_a_reload()
     {
-        string[] lines = [.. Enumerable.Range(1, 300_000).Select(line => $"line {line}")];
+        string[] lines = [.. Enumerable.Range(1, 300_000).Select(line => $"line {line} of a file that the browser sends in many parts")];
         await CreateAsync("bulk");
         ConsoleTab tab = await VisitAsync("/topics/bulk");
         await tab.ChooseAsync("Import");
@@ -100,6 +100,10 @@ public abstract partial class OperatorTests
             long stored = await CountAsync("bulk");
             return stop.Groups[2].Value == "." ? stored == before : stored >= before && place.Servers.Count > 1;
         });
+        await tab.Button("Continue import").ClickAsync();
+        await ImportAsync(tab, lines);
+        await Expect(tab.Snackbar("Imported")).ToBeVisibleAsync(new() { Timeout = 3 * ConsoleTab.PatienceMs });
+        (await CountAsync("bulk")).ShouldBeInRange(lines.Length, place.Servers.Count > 1 ? 2 * lines.Length : lines.Length);
     }
 
     private static async Task ImportAsync(ConsoleTab tab, params string[] lines)

@@ -55,6 +55,8 @@ public sealed class OutageTests(ConsoleFixture fixture) : BrowserTest(fixture)
         await tab.Button("Force promotion").ClickAsync();
         await Expect(tab.Dialog).ToContainTextAsync("an unknown number of offsets");
         await Cli.CliRun.CheckAsync(new Uri(west.Grpc), "mirror status orders", 0, "unknown");
+        using HttpClient http = new() { BaseAddress = west.Http };
+        (await http.GetStringAsync("/metrics")).ShouldNotContain("streamhouse_mirror_lag_offsets{");
         await tab.GoToAsync("/");
         await Expect(tab.Main).ToContainTextAsync("These mirrors are paused: orders.");
 
