@@ -104,8 +104,8 @@ internal static class StatusCommand
         Connections = status.Listeners.ToDictionary(listener => listener.Protocol, listener => listener.Connections),
     });
 
-    private static object JsonOf(GroupUsage? usage) => usage is null
-        ? new { }
+    private static OrderedDictionary<string, object?> JsonOf(GroupUsage? usage) => usage is null
+        ? []
         : JsonOutput.Join(
             new { Count = usage.Groups, usage.Lag, Slowest = usage.SlowestGroup.Length > 0 ? usage.SlowestGroup : null, usage.SlowestLag },
             usage.IsPartial ? new { Partial = true } : null);
