@@ -147,7 +147,10 @@ internal sealed class RecordReplayer(IBroker broker, BrowsingTurns turns, Respon
         outcome.Remaining.AddRange(remaining);
         (List<Copy> copies, TopicPartition? elsewhere) = ([.. isAway[false]], isAway[true].FirstOrDefault()?.Target);
         return copies.Count > 0 || elsewhere is null ? copies : throw new BrokerException(
-            BrokerErrorCode.NotLeader, $"Another server leads partition {elsewhere.Value.Partition} of '{target.Name}'.") { Partition = elsewhere };
+            BrokerErrorCode.NotLeader, $"Another server leads partition {elsewhere.Value.Partition} of '{target.Name}'.")
+        {
+            Partition = elsewhere,
+        };
     }
 
     // Started appends are awaited even if the client is gone, so that the audit log has their outcome.

@@ -1,4 +1,3 @@
-using StreamHouse.Broker.Metadata;
 using StreamHouse.Contracts.Groups;
 using StreamHouse.Contracts.Topics;
 using StreamHouse.Services.Metrics;

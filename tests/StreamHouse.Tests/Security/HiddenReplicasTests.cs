@@ -1,3 +1,4 @@
+using StreamHouse.Broker;
 using StreamHouse.Client;
 using StreamHouse.Contracts;
 using StreamHouse.Contracts.Cluster;
@@ -20,7 +21,7 @@ public sealed class HiddenReplicasTests
         await using SecuredRig rig = await SecuredRig.StartAsync();
         await rig.Engine.CreateTopicAsync("secret");
         await rig.SetAclsAsync(SecuredRig.Allow("alice", AclOperation.Describe, ResourceType.Cluster));
-        IBroker broker = WithOfflineReplicas(rig.Engine.Broker);
+        IBroker broker = WithOfflineReplicas(rig);
 
         ReplicaPage page = await ReplicaBrowser.ListAsync(
             broker, default, new CheckedCluster(broker, rig.CallerOf(user)).Select(), ReplicaFilter.All, Page.Of(0, null), Ct);
@@ -29,8 +30,9 @@ public sealed class HiddenReplicasTests
         page.Counts.Offline.ShouldBeGreaterThan(0);
     }
 
-    private static IBroker WithOfflineReplicas(IBroker real)
+    private static IBroker WithOfflineReplicas(SecuredRig rig)
     {
+        LocalBroker real = rig.Engine.Broker;
         ReplicaHolder holder = new(1, "a", 1, "", "");
         IClusterView view = Proxy.Of<IClusterView>((method, _) => method.Name switch
         {
@@ -40,7 +42,7 @@ public sealed class HiddenReplicasTests
         });
         ICluster cluster = Proxy.Over(real.Cluster, (name, _) => name == nameof(ICluster.ReadAsync) ? Task.FromResult<IClusterView?>(view) : null);
         TopicDescription[] replicated = [real.Topics.Find("secret")! with { Durability = Durability.Quorum }];
-        return Proxy.Over(real, (name, _) => name switch
+        return Proxy.Over<IBroker>(real, (name, _) => name switch
         {
             $"get_{nameof(IBroker.Cluster)}" => cluster,
             $"get_{nameof(IBroker.Topics)}" => Proxy.Over(real.Topics, (method, _) => method == nameof(ITopicCatalog.List) ? replicated : null),
